@@ -29,6 +29,9 @@ class NodeState(StrEnum):
     JOINING = "Joining"
 
 
+_UP = (NodeState.UP, NodeState.PAUSED)
+
+
 class State(StrEnum):
     """The documented resource states that a resource can be seen in (MSDN clusresource-state; fact 58)."""
 
@@ -229,7 +232,7 @@ class Cluster(msgspec.Struct, frozen=True):
 
     def is_up(self, node: str) -> bool:
         """Whether the node takes itself for a member: Up, or Paused, which hosts no new groups (fact 60)."""
-        return self.nodes[node].state in (NodeState.UP, NodeState.PAUSED)
+        return self.nodes[node].state in _UP
 
     def is_paused(self, node: str | None) -> bool:
         """Whether the node is a member that takes no groups, and brings nothing online (CMRP 3.1.4.1.70)."""
@@ -237,7 +240,8 @@ class Cluster(msgspec.Struct, frozen=True):
 
     def is_active(self, node: str) -> bool:
         """Whether it takes itself for a member, and does not stand still."""
-        return self.is_up(node) and not self.nodes[node].frozen
+        seen = self.nodes[node]
+        return seen.state in _UP and not seen.frozen
 
     def runs(self, node: str) -> bool:
         """Whether a cluster service runs on the node, as a member or on its way to be one, and does not stand still."""
@@ -429,7 +433,10 @@ class Cluster(msgspec.Struct, frozen=True):
 
     def all_dependencies(self, resource: str) -> tuple[str, ...]:
         """What this resource depends on, directly or not, in the plan's order."""
-        return tuple(name for name in self.plan.resources if resource in self.all_dependents(name))
+        planned, found = self.plan.resources, [resource]
+        for name in found:  # it grows meanwhile
+            found += [need for need in planned[name].depends_on if need not in found] if name in planned else ()
+        return tuple(filter(set(found[1:]).__contains__, planned))
 
 
 def at_start(plan: ClusterPlan) -> Cluster:

@@ -7,34 +7,32 @@ Units: microseconds.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from operator import attrgetter
 from typing import Any
 
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import Condition
 from failsim.cluster.effects import Operation
+from msgspec import Struct
+from msgspec.structs import replace
 
 IN_FLIGHT = object()
 """What a performer answers when the effect takes time."""
 
 
-class Running:
+class Running(Struct, eq=False):
     """An operation in flight: what it is, the answers that it has received, and its generator.
 
     The generator is a pure function of the answers: a copy makes its own by sending them again, once it goes on.
     `because`: the last event that it caused, the cause of its next.
     """
 
-    __slots__ = ("_generator", "answers", "because", "number", "operation")
-
-    def __init__(
-        self, number: int, operation: Operation, because: tuple[int, ...], generator: Op[None] | None = None
-    ) -> None:
-        self.number = number
-        self.operation = operation
-        self.because = because
-        self.answers: list[Any] = []
-        self._generator = generator
+    number: int
+    operation: Operation
+    because: tuple[int, ...]
+    _generator: Op[None] | None = None
+    answers: list[Any] = []
 
     @property
     def generator(self) -> Op[None]:
@@ -57,9 +55,7 @@ class Running:
 
     def copy(self) -> Running:
         """The same operation at the same point."""
-        other = Running(self.number, self.operation, self.because)
-        other.answers = list(self.answers)
-        return other
+        return Running(self.number, self.operation, self.because, None, self.answers.copy())
 
 
 def host_of(running: Running) -> str:
@@ -68,7 +64,7 @@ def host_of(running: Running) -> str:
     return running.operation.host
 
 
-class Flight:
+class Flight(Struct, eq=False):
     """One effect in flight. `due` is known once its time has begun to run; `order` breaks ties.
 
     `parked`: waits until it is woken (for `condition` to hold, if there is one), or for its time if it has one.
@@ -80,52 +76,30 @@ class Flight:
     `keys`: under which `Flights` finds it.
     """
 
-    __slots__ = (
-        "again",
-        "answer",
-        "condition",
-        "counting",
-        "due",
-        "effect",
-        "first",
-        "keys",
-        "length",
-        "matters",
-        "on_disk",
-        "order",
-        "parked",
-        "running",
-        "series",
-        "timer",
-    )
-
-    def __init__(self, running: Running, effect: Any) -> None:
-        self.running = running
-        self.effect = effect
-        self.order = 0
-        self.due: int | None = None
-        self.length = 0
-        self.on_disk = False
-        self.parked = False
-        self.condition: Condition | None = None
-        self.answer: Any = None
-        self.timer: Any = None
-        self.series: tuple[str, str] | None = None
-        self.matters = True
-        self.again: int | None = None
-        self.keys: tuple[object, ...] = ()
-        self.first = 0
-        self.counting = 0
+    running: Running
+    effect: Any
+    order: int = 0
+    due: int | None = None
+    length: int = 0
+    on_disk: bool = False
+    parked: bool = False
+    condition: Condition | None = None
+    answer: Any = None
+    timer: Any = None
+    series: tuple[str, str] | None = None
+    matters: bool = True
+    again: int | None = None
+    keys: tuple[object, ...] = ()
+    first: int = 0
+    counting: int = 0
 
     def copy(self, running: Running) -> Flight:
         """The same flight, of the copied operation, with no timer yet."""
-        other = Flight(running, self.effect)
-        other.order, other.due, other.length, other.on_disk = self.order, self.due, self.length, self.on_disk
-        other.parked, other.condition, other.answer = self.parked, self.condition, self.answer
-        other.series, other.matters, other.again = self.series, self.matters, self.again
-        other.first, other.counting = self.first, self.counting
-        return other
+        return replace(self, running=running, timer=None)
 
+
+in_order = attrgetter("order", "running.number")
+"""By which flights are sorted that come due at one instant."""
 
 ANY_CHANGE = object()
 """`Flights.under` this are those whose condition may turn with any change of the cluster."""
@@ -142,16 +116,13 @@ class Flights:
 
     def __init__(self) -> None:
         self._all: dict[int, Flight] = {}
-        self._under: dict[object, dict[int, Flight]] = {}
+        self._under: dict[object, dict[int, None]] = {}
 
     def copy(self, running: dict[int, Running]) -> Flights:
         """The same flights, of the copied operations."""
         other = Flights()
-        for number, flight in self._all.items():
-            other._all[number] = again = flight.copy(running[number])
-            again.keys = flight.keys
-        copies = other._all
-        other._under = {key: {each: copies[each] for each in found} for key, found in self._under.items() if found}
+        other._all = {number: flight.copy(running[number]) for number, flight in self._all.items()}
+        other._under = {key: found.copy() for key, found in self._under.items() if found}
         return other
 
     def __iter__(self) -> Iterator[Flight]:
@@ -164,7 +135,14 @@ class Flights:
     def under(self, key: object) -> tuple[Flight, ...]:
         """Those of this type of effect, that wait for beats of this name, or whose condition reads this."""
         found = self._under.get(key)
-        return tuple(found.values()) if found else ()
+        return tuple(map(self._all.__getitem__, found)) if found else ()
+
+    def under_any(self, keys: Iterable[object]) -> list[Flight]:
+        """Those under any of the keys, in the order in which they began to wait."""
+        numbers: dict[int, None] = {}
+        for key in keys:
+            numbers.update(self._under.get(key, ()))
+        return sorted(map(self._all.__getitem__, numbers), key=in_order)
 
     def add(self, flight: Flight) -> None:
         """It has taken off."""
@@ -173,7 +151,7 @@ class Flights:
         self._all[number] = flight
         flight.keys = _keys(flight)
         for key in flight.keys:
-            self._under.setdefault(key, {})[number] = flight
+            self._under.setdefault(key, {})[number] = None
 
     def remove(self, operation: int) -> Flight | None:
         """It is in flight no more; None where there was none."""

@@ -13,6 +13,8 @@ from failsim.driver.world import World
 
 def poll(world: World, resource: str, because: tuple[int, ...]) -> None:
     """The resource is online: its Resource Monitor polls it from now on, in both ways (fact 63)."""
+    if not world.polled:
+        return
     host = world.cluster.owner(resource)
     if _begin_polls(world, "looks_alive", resource, "LooksAlivePollInterval"):
         world.start(PollResource(host, resource), because)
@@ -28,6 +30,12 @@ def _begin_polls(world: World, timer: str, resource: str, stated: str) -> bool:
     if interval:
         world.begin_beats(timer, resource, world.cluster.owner(resource), interval)
     return bool(interval)
+
+
+def stop_all_polls(world: World) -> None:
+    """Nobody polls anything from now on."""
+    world.polled = False
+    world.kill(lambda operation: isinstance(operation, PollResource | PollClosely))
 
 
 def stop_polls(world: World, resource: str) -> None:

@@ -38,7 +38,9 @@ class Recorder:
         taken, self._events = self._events, []
         return taken
 
-    def emit(self, kind: type[AnyEvent], at: int, node: str | None, because: tuple[int, ...], **fields: Any) -> int:
+    def emit(
+        self, kind: type[AnyEvent], at: int, node: str | None, because: tuple[int, ...], fields: dict[str, Any]
+    ) -> int:
         """Record an event; its id."""
         self._last += 1
         event = kind(id=self._last, at=at, node=node, because=because, **fields)

@@ -121,7 +121,7 @@ class Run:
         left = (index for index in range(self._own) if index not in world.done)
         unfinished = tuple(_named(self.scenario, index, world.scripts.get(index)) for index in left)
         settle(world)
-        world.recorder.emit(events.End, end, None, (), reason="until", unfinished=unfinished)
+        world.recorder.emit(events.End, end, None, (), {"reason": "until", "unfinished": unfinished})
         yield from world.recorder.take()
 
     def ends_at(self) -> int:

@@ -10,7 +10,7 @@ Units:   microseconds of simulated time.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import compress
 from operator import attrgetter, is_not
@@ -28,7 +28,7 @@ from failsim.driver import instants
 from failsim.driver.beats import Beats
 from failsim.driver.choices import Choices
 from failsim.driver.databases import AwaitListing, AwaitUpdate, Databases
-from failsim.driver.flights import ANY_CHANGE, IN_FLIGHT, Flight, Running
+from failsim.driver.flights import ANY_CHANGE, IN_FLIGHT, Flight, Running, in_order
 from failsim.driver.ground import Clock, Disk, Ground, Machine, UnreachableError
 from failsim.driver.playing import Playing
 from failsim.driver.recorder import Recorder
@@ -112,7 +112,7 @@ class World:
     `by_hand`: processes started behind the cluster's back. `saves`: the one in flight of each operation, by its number.
     `repeats`: on which node a checkpoint has to be saved again, though its key holds what it held.
     `claims`: checkpoint numbers that are taken and not listed yet. `held`: what has come due on frozen nodes; `late`:
-    what such an owner of the disk had sent on its way.
+    what such an owner of the disk had sent on its way. `polled`: False where no poll would find anything.
     """
 
     def __init__(
@@ -138,7 +138,7 @@ class World:
         self.disk.take_over(plan.nodes[0])
         self.running: dict[int, Running] = {}
         self.by_operation: dict[Operation, int] = {}
-        self._by_subject: dict[str, dict[int, Running]] = {}
+        self._by_subject: dict[str, tuple[int, ...]] = {}
         self.claims: dict[tuple[str, int], KeyPath] = {}
         self.saves: dict[int, Save] = {}
         self.files: dict[Place, Content] = {}
@@ -150,6 +150,7 @@ class World:
         self.held: list[tuple[Running, Flight | None, Any]] = []
         self.event_log: dict[str, tuple[events.EventLog, ...]] = dict.fromkeys(plan.nodes, ())
         self.late: dict[str, tuple[Tenure, list[tuple[Checkpoint, KeyTree]]]] = {}
+        self.polled = True
         self._started = 0
         self._copyable = True
         self._everything: tuple[ClusterPlan, dict[str | None, frozenset[str]]] = plan, {}
@@ -163,15 +164,13 @@ class World:
         other.database = self.database.copy()
         other.running = {number: running.copy() for number, running in self.running.items()}
         other._stand_on(self.ground.copy(other.running))
-        other.by_operation, other._by_subject = dict(self.by_operation), {}
-        for running in other.running.values():
-            other._by_subject.setdefault(running.operation.subject, {})[running.number] = running
+        other.by_operation, other._by_subject = self.by_operation.copy(), self._by_subject.copy()
         other.beats, other._interpreter = self.beats.copy(other.clock), self._interpreter
         other.claims = dict(self.claims)
         other.saves, other.files, other.done = dict(self.saves), self.files, dict(self.done)
         other.scripts = {index: playing.copy() for index, playing in self.scripts.items()}
         other.replies, other.by_hand, other.steps = dict(self.replies), self.by_hand, self.steps
-        other.repeats = self.repeats
+        other.repeats, other.polled = self.repeats, self.polled
         other.late = {node: (tenure, list(late)) for node, (tenure, late) in self.late.items()}
         other.held, other.event_log = [], dict(self.event_log)
         for running, flight, answer in self.held:
@@ -222,7 +221,8 @@ class World:
         running = Running(self._started, operation, because, generator)
         self.running[running.number] = running
         self.by_operation[operation] = running.number
-        self._by_subject.setdefault(operation.subject, {})[running.number] = running
+        subject = operation.subject
+        self._by_subject[subject] = (*self._by_subject.get(subject, ()), running.number)
         self.proceed(running, None)
 
     def _is_held(self, running: Running, flight: Flight | None, answer: Any) -> bool:
@@ -254,7 +254,7 @@ class World:
 
     def _next(self) -> Flight:
         """The next of what is due: in the order in which it was scheduled, unless a choice says otherwise."""
-        ready = sorted(self.clock.ready, key=lambda flight: (flight.order, flight.running.number))
+        ready = sorted(self.clock.ready, key=in_order)
         tied, subject = instants.tied(self, [flight.running.operation for flight in ready])
         if len(tied) == 1:
             return ready[0]
@@ -282,19 +282,19 @@ class World:
         """Send an operation its answer, and perform what it asks for until something takes time."""
         if self._is_held(running, None, answer):
             return
-        generator = running.generator
+        send, performers = running.generator.send, self._interpreter.performers
         while True:
             if self._copyable:
                 running.answers.append(answer)
             try:
-                effect = generator.send(answer)
+                effect = send(answer)
             except StopIteration:
                 self.end(running)
                 return
             except UnreachableError as gone:
                 self._notice(gone)
                 return
-            answer = self._surviving(running, self._interpreter.performers[type(effect)], effect)
+            answer = self._surviving(running, performers[type(effect)], effect)
             if answer is IN_FLIGHT or running.number not in self.running:
                 return
 
@@ -319,15 +319,15 @@ class World:
 
     def about(self, subject: str) -> tuple[Running, ...]:
         """The operations on this subject, in the order in which they were started."""
-        return tuple(self._by_subject.get(subject, {}).values())
+        return tuple(map(self.running.__getitem__, self._by_subject.get(subject, ())))
 
     def _forget(self, running: Running) -> None:
         del self.running[running.number]
         del self.by_operation[running.operation]
-        others = self._by_subject[running.operation.subject]
-        del others[running.number]
-        if not others:
-            del self._by_subject[running.operation.subject]
+        subject = running.operation.subject
+        all_of = self._by_subject.pop(subject)
+        if len(all_of) > 1:
+            self._by_subject[subject] = tuple(filter(running.number.__ne__, all_of))
 
     def kill(self, doomed: Callable[[Operation], bool], subject: str | None = None) -> None:
         """Stop sending to these operations, of all or of those on one subject: for them, that is the crash."""
@@ -365,11 +365,11 @@ class World:
 
     def emit(self, kind: type[events.AnyEvent], node: str | None, because: tuple[int, ...] = (), **fields: Any) -> int:
         """Record an event at this instant; its id."""
-        return self.recorder.emit(kind, self.clock.now, node, because, **fields)
+        return self.recorder.emit(kind, self.clock.now, node, because, fields)
 
     def report(self, running: Running, kind: type[events.AnyEvent], node: str | None, **fields: Any) -> int:
         """Record an event that an operation causes: the cause of its next one."""
-        event = self.recorder.emit(kind, self.clock.now, node, running.because, **fields)
+        event = self.recorder.emit(kind, self.clock.now, node, running.because, fields)
         running.because = (event,)
         return event
 
@@ -389,17 +389,19 @@ class World:
 
     def changed(self, cluster: Cluster, because: tuple[int, ...] = ()) -> None:
         """The cluster's state is this now; whoever waited for it goes on. `because`: why, for a beat that finds it."""
-        if cluster.votes is not self.cluster.votes and cluster.votes.lots != self.cluster.votes.lots:
+        if cluster.view is not self.cluster.view and cluster.votes.lots != self.cluster.votes.lots:
             cluster = self.with_lots_drawn(cluster)
         before, self.cluster = self.cluster, cluster
-        for flight in self._waiting_for(before, cluster):
+        for flight in self.clock.flights.under_any(_changed(before, cluster)):
             assert flight.condition is not None
-            if flight.series is not None:
+            if flight.series is None:
+                if flight.condition.holds(cluster):
+                    self.clock.wake(flight, None)
+                continue
+            if flight.counting:
                 self._pass(flight, before, self.beats.passed(flight, before, cluster))
-            if flight.series is not None and flight is self.clock.flights.of(flight.running.number):
+            if flight is self.clock.flights.of(flight.running.number):
                 self.beats.find(flight, cluster, because)
-            elif flight.series is None and flight.condition.holds(cluster):
-                self.clock.wake(flight, None)
 
     def with_lots_drawn(self, cluster: Cluster) -> Cluster:
         """The cluster as chance has it where one of several nodes has no vote."""
@@ -412,12 +414,6 @@ class World:
         if beats:
             self.clock.cancel(flight.running.number)
             self.proceed(flight.running, effects.Passed(cluster, beats, due=False))
-
-    def _waiting_for(self, before: Cluster, after: Cluster) -> list[Flight]:
-        """Those whose condition this change may turn, in the order in which they began to wait."""
-        under = self.clock.flights.under
-        found = {flight.running.number: flight for part in _changed(before, after) for flight in under(part)}
-        return sorted(found.values(), key=lambda flight: (flight.order, flight.running.number))
 
     # --- times --------------------------------------------------------------------------------------------
 
@@ -455,16 +451,17 @@ _membership = attrgetter(*(name for name in Cluster.__struct_fields__ if name no
 """What of a cluster's state may turn a condition on its membership."""
 
 
-def _changed(before: Cluster, after: Cluster) -> Iterator[object]:
+def _changed(before: Cluster, after: Cluster) -> list[object]:
     """The parts of a cluster's state that are not the same objects any more, by the names that conditions give them."""
-    yield ANY_CHANGE
-    if any(map(is_not, _membership(before), _membership(after))):
-        yield conditions.MEMBERSHIP
+    parts = [ANY_CHANGE]
+    if before.nodes is not after.nodes or any(map(is_not, _membership(before), _membership(after))):
+        parts.append(conditions.MEMBERSHIP)
     if before.plan is not after.plan:
-        yield from before.resources | after.resources
+        parts += before.resources | after.resources
     elif before.resources is not after.resources:
         assert len(before.resources) == len(after.resources), "of one plan there are always the same, in the same order"
-        yield from compress(after.resources, map(is_not, before.resources.values(), after.resources.values()))
+        parts += compress(after.resources, map(is_not, before.resources.values(), after.resources.values()))
+    return parts
 
 
 def _spawn(world: World, running: Running, effect: effects.Spawn) -> None:

@@ -45,5 +45,6 @@ def facts_digest(history: Iterable[AnyEvent]) -> str:
 
 
 def _fact(event: AnyEvent) -> list[Any]:
-    fields = plain(event)
-    return [fields["kind"], fields["at"], fields.get("node"), *(fields.get(name) for name in FACTS[type(event)])]
+    names = FACTS[type(event)]
+    fields = plain(event, names)
+    return [fields["kind"], fields["at"], fields.get("node"), *map(fields.get, names)]

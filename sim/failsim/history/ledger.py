@@ -72,18 +72,15 @@ class Image(msgspec.Struct, frozen=True):
         return bool(self.standing.get(at)) or not _assumes(self.assumed, at)
 
 
-class Place:
+class Place(msgspec.Struct, eq=False):
     """A tree, the writes that stand in it, and below which keys it is assumed."""
 
-    __slots__ = ("assumed", "standing", "tree")
-
-    def __init__(self, tree: KeyTree, standing: Standing | None = None, assumed: tuple[KeyPath, ...] = ()) -> None:
-        self.tree = tree
-        self.standing = {} if standing is None else standing
-        self.assumed = assumed
+    tree: KeyTree
+    standing: Standing = {}
+    assumed: tuple[KeyPath, ...] = ()
 
     def copy(self) -> Place:
-        return Place(self.tree, dict(self.standing), self.assumed)
+        return Place(self.tree, self.standing.copy(), self.assumed)
 
     def is_known(self, at: Cell) -> bool:
         """Whether what it has there was read, or written."""
@@ -100,6 +97,10 @@ class Place:
 def cell(key: KeyPath, name: str | None) -> Cell:
     """The cell of a value, or of the key itself."""
     return key.folded, None if name is None else upcase(name)
+
+
+_CHANGING = frozenset({dict, set, Place})
+"""What a copy of a ledger has of its own. A place that was flushed never changes."""
 
 
 class Ledger:
@@ -132,16 +133,9 @@ class Ledger:
     def copy(self) -> Self:
         """An independent ledger that knows the same."""
         other = type(self).__new__(type(self))
+        other.__dict__ = {name: each.copy() if type(each) in _CHANGING else each for name, each in vars(self).items()}
         other.nodes = {node: place.copy() for node, place in self.nodes.items()}
-        other.setup = self.setup
-        other.flushed = {node: place.copy() for node, place in self.flushed.items()}
-        other._database = self._database
         other.copies = {node: place.copy() for node, place in self.copies.items()}
-        other.quorum = None if self.quorum is None else self.quorum.copy()
-        other._guids, other.unlisted = dict(self._guids), dict(self.unlisted)
-        other.newest, other.previous, other.saving = dict(self.newest), dict(self.previous), dict(self.saving)
-        other.merging, other.saving_of = dict(self.merging), dict(self.saving_of)
-        other.doubted = self.doubted
         return other
 
     def place_of(self, node: str, key: KeyPath) -> Place:

@@ -23,6 +23,12 @@ WRITES = ("writes", "undone", "replaced")
 
 ONLY_IF_SAID = ("nodes", "logged", "loaded", "image_left", "assumed")
 """Fields that most events have no use for: left out where they say nothing."""
+_FORMS = {
+    kind: (tag, tuple(name for name in kind.__struct_fields__ if name not in ("id", "at", "node", "because")))
+    for tag, kind in _KINDS.items()
+}
+_PLAIN = frozenset({type(None), bool, int, float, str})
+_UPDATES = (events.Write, events.CheckpointAdded, events.CheckpointRemoved)
 _encoder = msgspec.json.Encoder()
 
 
@@ -54,19 +60,20 @@ def _events(lines: Sequence[bytes]) -> Iterator[AnyEvent]:
     raise HistoryError("the last line has no end; the history was cut")
 
 
-def plain(event: AnyEvent) -> dict[str, Any]:
-    """One event as its JSON object."""
-    fields: dict[str, Any] = {"id": event.id, "at": event.at / 1_000_000, "kind": event.__struct_config__.tag}
+def plain(event: AnyEvent, only: Iterable[str] | None = None) -> dict[str, Any]:
+    """One event as its JSON object; `only`: those of its own fields that are needed."""
+    tag, names = _FORMS[type(event)]
+    fields: dict[str, Any] = {"id": event.id, "at": event.at / 1_000_000, "kind": tag}
     if event.node is not None:
         fields["node"] = event.node
     fields["because"] = event.because
-    for name in event.__struct_fields__:
+    for name in names if only is None else filter(names.__contains__, only):
         value = getattr(event, name)
-        if name not in ("id", "at", "node", "because") and not (name in ONLY_IF_SAID and not value):
-            fields[name] = list(value) if name in WRITES else _plain(value)
+        if value or name not in ONLY_IF_SAID:
+            fields[name] = value if type(value) in _PLAIN else list(value) if name in WRITES else _plain(value)
     if isinstance(event, events.EventLog):
         fields["stamp"] = event.stamp / 1_000_000
-    if isinstance(event, events.Write | events.CheckpointAdded | events.CheckpointRemoved) and event.nodes is not None:
+    if isinstance(event, _UPDATES) and event.nodes is not None:
         fields["nodes"] = list(event.nodes)
     if isinstance(event, events.Write):
         fields["key"] = event.key.hklm
@@ -75,13 +82,13 @@ def plain(event: AnyEvent) -> dict[str, Any]:
 
 
 def _plain(value: Any) -> Any:
+    if type(value) in _PLAIN:
+        return value
     match value:
-        case None | bool() | int() | float():
+        case str() | KeyPath():
+            return str(value)
+        case int():
             return value
-        case str():
-            return str(value)
-        case KeyPath():
-            return str(value)
         case Value():
             return value.to_exact()
         case Tree():

@@ -40,7 +40,7 @@ class Anomaly(msgspec.Struct, frozen=True):
     detail: str
 
 
-class Amiss:
+class Amiss(msgspec.Struct):
     """What a monitor remembers for the sake of anomalies.
 
     `found`: those that are certain by now. `latest`: the newest write of each value, `missed` those that a process has
@@ -48,22 +48,18 @@ class Amiss:
     of each image, `used`: when it was first restored. `replaced`: the event that first replaced a write, anywhere.
     """
 
-    def __init__(self) -> None:
-        self.found: tuple[Anomaly, ...] = ()
-        self.latest: dict[Cell, int] = {}
-        self.missed: set[int] = set()
-        self.groups: dict[Group, tuple[int, ...]] = {}
-        self.saves: dict[Image, events.Saved] = {}
-        self.used: dict[int, tuple[int, events.Saved]] = {}
-        self.replaced: dict[int, int] = {}
+    found: tuple[Anomaly, ...] = ()
+    latest: dict[Cell, int] = {}
+    missed: set[int] = set()
+    groups: dict[Group, tuple[int, ...]] = {}
+    saves: dict[Image, events.Saved] = {}
+    used: dict[int, tuple[int, events.Saved]] = {}
+    replaced: dict[int, int] = {}
 
     def copy(self) -> Amiss:
         """The same, independent from here on."""
-        other = Amiss()
-        other.found = self.found
-        for name in ("latest", "missed", "groups", "saves", "used", "replaced"):
-            setattr(other, name, getattr(self, name).copy())
-        return other
+        found, *others = msgspec.structs.astuple(self)
+        return Amiss(found, *[each.copy() for each in others])
 
     def written(self, monitor: Monitor, event: events.Write) -> None:
         """A write, and those that it replaced."""
@@ -132,8 +128,12 @@ def _finds(monitor: Monitor, node: str, made: events.Write) -> bool:
 
 def anomalies(monitor: Monitor, ended_at: int) -> tuple[Anomaly, ...]:
     """Every anomaly of a run that ended then, in order of time."""
-    found = [*monitor.amiss.found, *_torn(monitor, ended_at), *_diverged(monitor, ended_at)]
-    return tuple(sorted(found, key=lambda each: (each.at, each.kind, each.detail)))
+    return tuple(sorted(unordered(monitor, ended_at), key=lambda each: (each.at, each.kind, each.detail)))
+
+
+def unordered(monitor: Monitor, ended_at: int) -> list[Anomaly]:
+    """The same without a look at their times, which may be undecided."""
+    return [*monitor.amiss.found, *_torn(monitor, ended_at), *_diverged(monitor, ended_at)]
 
 
 def _torn(monitor: Monitor, ended_at: int) -> Iterator[Anomaly]:

@@ -43,7 +43,7 @@ class Listing(msgspec.Struct, frozen=True):
 
 
 class Monitor(Ledger):
-    """What stands where, and what became of every write."""
+    """What stands where, and what became of every write. `lists_more`: a checkpoint is not of those it began with."""
 
     def __init__(self, begin: events.Begin) -> None:
         super().__init__(begin)
@@ -60,6 +60,7 @@ class Monitor(Ledger):
         self.unwatched: dict[Checkpoint, events.WatchEnded] = {}
         self.unrestored: dict[Checkpoint, events.RestoreFailed] = {}
         self.listed = {(each.resource, each.key): Listing(physical(each.key)) for each in begin.checkpoints}
+        self.lists_more = False
         self.amiss = Amiss()
         self.logged: frozenset[int] = frozenset()
         self.end: events.End | None = None
@@ -72,9 +73,6 @@ class Monitor(Ledger):
     def copy(self) -> Self:
         """An independent monitor that has seen the same."""
         other = super().copy()
-        for name, value in vars(self).items():
-            if name not in vars(other):  # the ledger has copied its own
-                setattr(other, name, value.copy() if isinstance(value, dict | set) else value)
         other._exposed = defaultdict(set, {name: set(writes) for name, writes in self._exposed.items()})
         other.amiss = self.amiss.copy()
         return other
@@ -302,6 +300,7 @@ class Monitor(Ledger):
         place = event.resource, event.key
         if place not in self.listed:
             self._covering.clear()
+            self.lists_more = True
         self.listed[place] = Listing(physical(event.key))
         self.unwatched.pop(place, None)
 

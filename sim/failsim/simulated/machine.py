@@ -30,7 +30,8 @@ class Machine:
 
     def copy(self) -> Machine:
         """The same machine, independent from here on."""
-        other = Machine(self.name, self.setup)
+        other = Machine.__new__(Machine)
+        other.name, other.setup = self.name, self.setup
         other.registry, other.flushed, other.dirty = self.registry.copy(), self.flushed, self.dirty
         other.opened, other.watches = dict(self.opened), dict(self.watches)
         return other
