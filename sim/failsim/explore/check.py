@@ -9,6 +9,7 @@ Bounds:   the windows of the scenario's times, whole; ties; the faults of `may:`
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from functools import cache
 from typing import Any
 
 from failsim.checkpoint.policy import Policy
@@ -18,6 +19,7 @@ from failsim.driver.run import RunError
 from failsim.explore import openings
 from failsim.explore.departures import told
 from failsim.explore.explicit import pinned
+from failsim.explore.hopes import Belied, hopes_for
 from failsim.explore.openings import is_open, windows
 from failsim.explore.outcome import Outcome
 from failsim.explore.replay import token
@@ -36,6 +38,7 @@ from failsim.explore.tally import Found, Tally, not_run
 from failsim.scenario.model import Do, May, Scenario, Script
 from failsim.simulated.run import begun
 from msgspec import Struct
+from msgspec.structs import replace
 
 ALONE = 500
 """Schedules that are not worth the start of other processes."""
@@ -134,6 +137,7 @@ class Check(Struct, frozen=True, kw_only=True):
         }
 
 
+@uncollected()
 def check(
     scenario: Scenario,
     *,
@@ -146,22 +150,26 @@ def check(
     news: News | None = None,
 ) -> Check:
     """Explore every schedule. Ctrl-C ends it early, and so does `Enough`; what is complete by then is told."""
-    work = Work(scenario, policy, until, reductions)
+    work = Work(scenario, policy, until, reductions, hopes_for(scenario) if reductions == USUAL else frozenset())
     refuse_pins(work)
-    runs, part = Runs(work), Part(Tally(), [()])
-    ended = _explored(work, runs, part, at_most, jobs, progress, news)
-    return _checked(work, runs, part, at_most, ended)
+    runs, news = Runs(work), None if news is None else cache(news)  # what is found once more is no news
+    while True:
+        part = Part(Tally(), [()])
+        try:
+            ended = _explored(work, runs, part, at_most, jobs, progress, news)
+            return _checked(work, runs, part, at_most, ended)
+        except Belied as belied:
+            work = replace(work, hopes=work.hopes - {belied.hope})
 
 
-@uncollected()
 def _explored(
     work: Work, runs: Runs, part: Part, at_most: int, jobs: int, progress: Progress | None, news: News | None
 ) -> str | None:
     """Explore as far as was asked for; what ended it before that."""
     try:
-        sole = work.sole()
+        sole = runs.sole()
         if sole is not None:
-            take_sole(runs, part, sole, progress, news)
+            take_sole(part, sole, progress, news)
             return None
         explore(work, part, at_most if jobs == 1 else min(at_most, ALONE), progress, news)
         if part.beyond and part.tally.schedules < at_most:
@@ -181,7 +189,7 @@ def _checked(work: Work, runs: Runs, part: Part, at_most: int, ended: str | None
     counted = _Counted(work, runs, found)
     # A state that was seen before may have been come to past another line; only scripts pass lines over.
     scripted = any(isinstance(step.act, Script) for step in work.scenario.steps)
-    lines = dict.fromkeys((*(not_run(work.run({}).history) if scripted else ()), *part.tally.not_run))
+    lines = dict.fromkeys((*(not_run(runs.made({}).history) if scripted else ()), *part.tally.not_run))
     left = (*left_over(len(part.beyond), part.reasons, at_most, ended), *lines)
     labels = dict.fromkeys(step.label for step in work.scenario.steps if step.label is not None)
     # A script names its writes by their lines as it goes: which there are, only its runs tell.

@@ -11,34 +11,18 @@ Units: microseconds.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import Any
 
-from failsim.driver.flights import Flight, Flights, Running
+from failsim.driver.flights import Flight, Flights, Running, in_order
 from failsim.explore.path import Constraint, Path
 from failsim.explore.ties import may_matter
-from failsim.explore.undecided import Moment, at_most
-from msgspec import Struct
-
-NEVER = (0, 0, -1)
-"""A constraint that no run keeps."""
-
-
-class Coming(Struct, frozen=True):
-    """What comes next: the flights that have a time, the ways to be the first, one for each and one for none of them.
-
-    `possible`: the numbers of the ways that are. No ways: all times are numbers, and there is nothing to decide.
-    """
-
-    timed: list[Flight]
-    ways: Sequence[Sequence[Constraint]] = ()
-    possible: Sequence[int] = ()
+from failsim.explore.undecided import Instant, Moment, instant
 
 
 class Clock:
     """What is in flight on one path, and who waits for the quorum disk's one slot (`queue`; the first one has it)."""
 
-    __slots__ = ("_coming", "_fresh", "_order", "flights", "instant", "path", "queue", "ready")
+    __slots__ = ("_fresh", "_order", "flights", "instant", "path", "queue", "ready")
 
     def __init__(self, path: Path) -> None:
         self.path = path
@@ -48,7 +32,6 @@ class Clock:
         self.queue: list[Flight] = []
         self._fresh: list[Flight] = []
         self._order = 0
-        self._coming: Coming | None = None
 
     @property
     def now(self) -> int:
@@ -123,6 +106,7 @@ class Clock:
                 return False
             self.instant = self.path.now = _due(due[0])
             for flight in due:
+                self._call_it(flight)
                 self._ring(flight)
             self.drain()
         if self.path.borders and (goes_on or len(self.ready) > 1):
@@ -137,14 +121,22 @@ class Clock:
             if met is None:
                 break
             timed.remove(met)
+            if not self._fresh and not self._tied(instant(_due(met)), instant(self.instant)):
+                self.path.before_fork()
             if met.due == self.instant:
+                self._call_it(met)
                 self._ring(met)
         self.drain()
+
+    def _call_it(self, flight: Flight) -> None:
+        """With borders the instant is rather an undecided time than a number: only those can be joined with others."""
+        if self.path.borders and isinstance(self.instant, int):
+            self.instant = self.path.now = _due(flight)
 
     def _may_come_between(self, flight: Flight) -> bool:
         """Whether it may come due now, and that may make a difference to what is ready."""
         world = self.path.world
-        return self.path.may(at_most(_due(flight), self.now)) and (
+        return self.path.may(instant(_due(flight)), instant(self.instant)) and (
             world is None or may_matter(world, flight, self.ready)
         )
 
@@ -170,67 +162,59 @@ class Clock:
 
     # --- what comes next ----------------------------------------------------------------------------------
 
-    def may_fork(self, until: int) -> bool:
-        """Whether what comes next is open as far as can be told: the clock has to be asked before it advances."""
-        if self.ready:
-            return len(self.ready) > 1
-        self._coming = self._upcoming(until)
-        return len(self._coming.possible) > 1
-
     def _timed(self) -> list[Flight]:
         """The flights that have a time, in order."""
         timed = [flight for flight in self.flights if flight.due is not None and not flight.parked]
-        timed.sort(key=lambda flight: (flight.order, flight.running.number))
+        timed.sort(key=in_order)
         return timed
 
-    def _upcoming(self, until: int) -> Coming:
-        """The flights that have a time, in order, and which of them can be the first not beyond `until`."""
-        timed = self._timed()
-        if not any(isinstance(time, Moment) for time in (until, *(flight.due for flight in timed))):
-            return Coming(timed)
-        first = self._before if self.path.borders else _first
-        ways = [first(number, timed, until) for number in range(len(timed))]
-        ways.append([at_most(until, _due(flight), -1) for flight in timed])
-        return Coming(timed, ways, self.path.possible(ways))
-
-    def _before(self, number: int, timed: list[Flight], until: int) -> list[Constraint]:
-        """That this flight comes due first, not beyond `until`, and no other one before it.
+    def _first(self, number: int, dues: list[Instant], end: Instant) -> list[Constraint] | None:
+        """That this flight comes due first, not beyond the end; those before it in order later, or on the border.
 
         Of those that always come at one instant only the first has a way: they come due together.
         """
-        due = _due(timed[number])
-        if any(self._tied(due, other) for other in timed[:number]):
-            return [NEVER]
-        return [at_most(due, until), *(at_most(due, _due(other)) for other in timed if other is not timed[number])]
+        borders, due = self.path.borders, dues[number]
+        way = self._not_after(due, [*dues, end], 0 if borders else number)
+        return None if way is None or (borders and any(self._tied(due, each) for each in dues[:number])) else way
 
-    def _tied(self, due: int, other: Flight) -> bool:
-        """Whether the flight comes due at that instant whatever happens."""
-        return not self.path.may(at_most(due, _due(other), -1)) and not self.path.may(at_most(_due(other), due, -1))
+    def _not_after(self, one: Instant, others: list[Instant], later: int) -> list[Constraint] | None:
+        """That none of the others is before this instant, and so many of them, the first, later; None: in no run.
+
+        All are bounds of one variable from above: what can be kept one by one can be kept together.
+        """
+        (i, own), rows, way = one, self.path.region.zone.rows, []
+        for number, (j, theirs) in enumerate(others):
+            most = theirs - own - (number < later)
+            if rows[j][i] + most < 0:
+                return None
+            if most < rows[i][j]:
+                way.append((i, j, most))
+        return way
+
+    def _tied(self, one: Instant, other: Instant) -> bool:
+        """Whether the two are one instant whatever happens."""
+        return not self.path.may(one, other, -1) and not self.path.may(other, one, -1)
 
     def _next(self, until: int) -> list[Flight]:
         """The flights that come due first, at one instant; none where none does until then."""
-        coming, self._coming = self._coming or self._upcoming(until), None
-        timed = coming.timed
-        if not coming.ways:
-            first = min((flight.due for flight in timed if flight.due is not None), default=until + 1)
-            return [flight for flight in timed if flight.due == first] if first <= until else []
-        number = self.path.decide(coming.ways, coming.possible)
+        timed, end = self._timed(), instant(until)
+        dues = [instant(_due(flight)) for flight in timed]
+        ways = [self._first(number, dues, end) for number in range(len(dues))]
+        ways.append(self._not_after(end, dues, len(dues)))
+        possible = [number for number, way in enumerate(ways) if way is not None]
+        assert possible, "nothing is first, not even the end"
+        if len(possible) > 1:
+            self.path.before_fork()
+        number = self.path.decide([way or () for way in ways], possible)
         if number == len(timed):
             return []
-        due = _due(timed[number])
+        first, due = timed[number], dues[number]
+        others = [each for each in range(number + 1, len(timed)) if self.path.may(dues[each], due)]
         if self.path.borders:
-            return [timed[number], *(each for each in timed[number + 1 :] if self._tied(due, each))]
-        others = [flight for flight in timed[number + 1 :] if self.path.may(at_most(_due(flight), due))]
-        return [timed[number], *(flight for flight in others if flight.due == due)]
+            return [first, *(timed[each] for each in others if self._tied(due, dues[each]))]
+        return [first, *(timed[each] for each in others if timed[each].due == first.due)]
 
 
 def _due(flight: Flight) -> int:
     assert flight.due is not None
     return flight.due
-
-
-def _first(number: int, timed: list[Flight], until: int) -> list[Constraint]:
-    """That this flight comes due first, not beyond `until`, and that those before it in order come due later."""
-    due = _due(timed[number])
-    before = [at_most(due, _due(flight), -1) for flight in timed[:number]]
-    return [at_most(due, until), *before, *(at_most(due, _due(flight)) for flight in timed[number + 1 :])]

@@ -1,4 +1,4 @@
-"""Whether a process of the cluster may still die unasked, or a resource fail; where none may, nobody counts failures.
+"""What may still fail: a process, a resource, a node's power. What only such a failure would ask for is forgotten.
 
 Never:    a guess. What is not known to be harmless may end a process.
 """
@@ -14,6 +14,7 @@ from failsim.cluster.profile import Window
 from failsim.cluster.properties import of_resource
 from failsim.cluster.resource import HandleFailure, LetFailoverLapse, LetFailureLapse, Recover
 from failsim.cluster.state import State
+from failsim.driver.node_registries import Flush
 from failsim.driver.world import World
 from failsim.registry import KeyPath, physical
 from failsim.scenario.command import (
@@ -38,6 +39,8 @@ from failsim.scenario.model import App, Do, Fault, FaultKind, Step
 HARMLESS = OnGroup | OnNode | OnCluster | ReadEventLog | ReadProperty | RegistryRequest
 """What is typed and ends no process behind the cluster's back."""
 
+POWER = (FaultKind.CRASH, FaultKind.DISK_LOSS)
+
 BRINGS_VALUES = ImportFile | RestoreKey | CopyKey | CopyValue | CopyItem
 """What may write any value, also the one that disables a service."""
 
@@ -47,11 +50,31 @@ def may_find_one_dead(world: World) -> bool:
 
     Those of a node that goes are gone with it, and one that dies while it starts is missed then.
     """
-    unwell = any(
-        each.state is State.ONLINE and (each.hung or not each.process) for each in world.cluster.resources.values()
-    )
     reads = any(each.needs for each in world.plan.resources.values())
-    return unwell or reads or any(_may_end_one(step) for step in _left(world))
+    return one_is_dead(world) or reads or any(_may_end_one(step) for step in _left(world))
+
+
+def one_is_dead(world: World) -> bool:
+    """Whether a poll would find a process gone now, or silent."""
+    for each in world.cluster.resources.values():
+        if (each.hung or not each.process) and each.state is State.ONLINE:
+            return True
+    return False
+
+
+def may_lose_power(world: World) -> frozenset[str | None]:
+    """The nodes that may yet fall back to what they have flushed; nothing but a fault takes the power away."""
+    acts = (step.act for step in _left(world))
+    return frozenset(act.node for act in acts if isinstance(act, Fault) and act.kind in POWER)
+
+
+def forget_flushes(world: World) -> None:
+    """Let no node write its registry to its own disk that will never read it from there. A history lacks that then."""
+    at_risk = may_lose_power(world)
+    for node, machine in world.machines.items():
+        if node not in at_risk:
+            machine.dirty = True  # as if a flush were due: no other one is started
+            world.kill(lambda operation: isinstance(operation, Flush), node)
 
 
 def forget_failures(world: World) -> None:

@@ -12,14 +12,14 @@ History:     counts as what the judge can still ask of it (`failsim.judge.alike`
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection
 from enum import Enum
 from functools import cache
-from operator import ge
+from operator import attrgetter, ge
 from typing import Any
 
 import msgspec
-from failsim.cluster.effects import AwaitBeat, Operation
+from failsim.cluster.effects import AwaitBeat, Operation, StartProcess, StopProcess
 from failsim.cluster.group import MoveGroup, OnlineGroup
 from failsim.cluster.membership import HearNode, RenewReservation, TakeGroup, WatchWitness
 from failsim.cluster.resource import BringOnline, TakeOffline
@@ -27,18 +27,20 @@ from failsim.cluster.state import Cluster
 from failsim.driver.beats import Beats
 from failsim.driver.databases import AwaitUpdate, Purpose
 from failsim.driver.flights import Flight, Running
+from failsim.driver.node_registries import Flush
 from failsim.driver.playing import Playing
 from failsim.driver.prompt import Asked
 from failsim.driver.run import Run
 from failsim.driver.world import AwaitReply, World
 from failsim.explore.clock import Clock
-from failsim.explore.deaths import may_find_one_dead
+from failsim.explore.deaths import may_find_one_dead, may_lose_power
+from failsim.explore.hopes import Hope
+from failsim.explore.open_choices import OpenChoices
 from failsim.explore.region import Region
 from failsim.explore.undecided import Moment
 from failsim.judge import alike
 from failsim.judge.monitor import Monitor
 from failsim.registry import KeyPath, KeyTree
-from failsim.scenario.model import Scenario, Script
 from failsim.simulated.disk import QuorumDisk
 from failsim.simulated.machine import Machine
 
@@ -46,22 +48,14 @@ NOT_COUNTED: dict[type, frozenset[str]] = {
     World: frozenset(
         {
             "steps", "_interpreter",  # the same in all runs of a search
-            "choices",  # counts names, and picks nothing by them unless some are pinned
+            "choices",  # see `of`
             "ground", "by_operation", "_by_subject", "_everything",  # what clock, disk, machines and running say too
-            "event_log",  # read by scripts alone
+            "event_log",  # shown, and nothing is decided by it: to a script it is not known
             "_started", "_copyable",
-            "running", "saves", "replies", "done", "recorder",  # see `_world`
+            "clock", "running", "saves", "replies", "done", "recorder",  # see `_world`
         }
     ),
-    Clock: frozenset(
-        {
-            "path", "_coming", "_order", "_fresh",
-            "instant",  # counts where something is ready
-            "flights", "ready", "queue",  # see `_clock`
-        }
-    ),
-    Beats: frozenset({"_clock", "_ranked", "_series"}),
-    QuorumDisk: frozenset({"_plan", "files"}),  # the same in all runs of a search; see `_walk`
+    QuorumDisk: frozenset({"_plan", "files"}),  # the same in all runs of a search; see `_disk`
 }  # fmt: skip
 """Fields that do not count, or are counted by a method of their own."""
 
@@ -78,6 +72,9 @@ FORGETFUL = (HearNode, RenewReservation, WatchWitness)
 
 SHORT_SIGHTED = (BringOnline, TakeOffline, MoveGroup, OnlineGroup, TakeGroup)
 """Operations that look anew after each wait: of a cluster that they have seen before it they only know the plan."""
+
+MEASURED = (StartProcess, StopProcess)
+"""Effects whose length is asked for when they come due; of the others it only counts when that is."""
 
 POLLS = frozenset({"looks_alive", "is_alive"})
 """Timers of beats that count as long as a process may still die unasked; until then none of them comes due."""
@@ -98,10 +95,12 @@ Times = tuple[tuple[int, int], ...]
 class Fingerprint(msgspec.Struct, frozen=True):
     """What the runs of a class have in common, their undecided times, and the bounds of these among each other.
 
-    `key`: its number in this search. Where it is equal, the times are the same ones, one by one.
+    `key`: its number in this search. Where it is equal, the times are the same ones, one by one. `gist`: the
+    number of all that but flushes which nobody will read.
     """
 
     key: int
+    gist: int
     times: Times
     bounds: Bounds
 
@@ -109,26 +108,21 @@ class Fingerprint(msgspec.Struct, frozen=True):
 class Fingerprints:
     """Makes fingerprints, and remembers the classes of runs that it was shown."""
 
-    def __init__(self) -> None:
+    def __init__(self, hopes: frozenset[Hope] = frozenset()) -> None:
+        self._hopes = hopes
+        self._safe: frozenset[str] = frozenset()
         self._numbers: dict[object, int] = {}
         self._frozen: dict[int, tuple[object, int]] = {}
         self._keys: dict[object, int] = {}
         self._seen: dict[int, list[tuple[int, Bounds]]] = {}
         self._times: list[tuple[int, int]] = []
         self._operations: dict[object, int] = {}
-        self._walks: dict[type, Walk] = {}
         self._commands: dict[int, tuple[int, int]] = {}
         self._polled = True
 
     def keep(self, other: Fingerprints) -> None:
         """Number everything as the other one does, and remember none of its classes."""
         vars(self).update({**vars(other), "_seen": {}})
-
-    @staticmethod
-    def tell(scenario: Scenario) -> bool:
-        """Whether fingerprints say all of its runs: nothing is pinned, and no script reads the event log."""
-        scripts = (step.act.text.lower() for step in scenario.steps if isinstance(step.act, Script))
-        return not scenario.choices and not any("event" in text or "evt" in text for text in scripts)
 
     def is_new(self, found: Fingerprint, departures: int) -> bool:
         """Whether some of these runs are in no class that was shown before; from now on they are.
@@ -147,29 +141,38 @@ class Fingerprints:
         world = run.world
         clock = world.clock
         assert isinstance(clock, Clock), f"an explored run has {clock!r}"
+        assert isinstance(world.choices, OpenChoices), f"an explored run has {world.choices!r}"
         self._times = [(0, 0)]
         self._commands = {}
-        self._polled = may_find_one_dead(world)
+        self._polled = world.polled and may_find_one_dead(world)
+        self._safe = frozenset(world.machines) - may_lose_power(world)
         made: dict[int, int] = {}
-        for number, command in _monitor(run).commands.items():
+        for number, command in monitor_of(world).commands.items():
             made[command.step] = made.get(command.step, 0) + 1
             self._commands[number] = command.step, made[command.step]
         own = [time for index, time in world.done.items() if index < len(run.scenario.steps)]
+        running = sorted(world.running.values(), key=self._operation)
+        idle = [each for each in running if type(each.operation) is Flush and each.operation.node in self._safe]
         key = (
             self._world(world),
+            tuple([self._running(clock, each) for each in running if each not in idle]),
+            tuple([self._operation(flight.running) for flight in clock.queue]),
             None if run.until is not None or not own else self._walk(own[-1]),
             run.overtime,
             self._walk(clock.instant) if clock.ready else None,
+            world.choices.to_come,
         )
+        gist = self._keys.setdefault(key, len(self._keys))
+        flushes = tuple([self._running(clock, each) for each in idle])
         # That a beat lies on its grid may tie the others for good.
         grids = tuple(
             (self._time(each.variable, 0), self._time(each.base, 0), each.interval)
             for each in region.binding({variable for variable, _ in self._times})
         )
         rows = region.zone.rows
-        bounds = tuple(rows[i][j] + c - d for i, c in self._times for j, d in self._times)
-        number = self._keys.setdefault((key, grids, len(self._times)), len(self._keys))
-        return Fingerprint(number, tuple(self._times), bounds)
+        bounds = tuple([rows[i][j] + c - d for i, c in self._times for j, d in self._times])
+        number = self._keys.setdefault((gist, flushes, grids), len(self._keys))
+        return Fingerprint(number, gist, tuple(self._times), bounds)
 
     def _time(self, variable: int, more: int) -> int:
         self._times.append((variable, more))
@@ -177,39 +180,40 @@ class Fingerprints:
 
     def _walk(self, found: Any) -> object:
         """What counts of it, as something that can be compared."""
-        kind = type(found)
-        if kind in PLAIN:
-            return found
-        walk = self._walks.get(kind)
-        if walk is None:
-            walk = next((walk for known, walk in _WALKS.items() if issubclass(kind, known)), Fingerprints._object)
-            self._walks[kind] = walk
-        return walk(self, found)
+        kind: type = type(found)
+        return found if kind in PLAIN else _walk_of(kind)(self, found)
 
     def _dict(self, found: dict[Any, Any]) -> object:
-        return tuple([(self._walk(key), self._walk(value)) for key, value in found.items()])
+        return (self._list(found), self._list(found.values())) if found else ()
 
-    def _set(self, found: Iterable[Any]) -> object:
-        return frozenset([self._walk(each) for each in found])
+    def _set(self, found: Collection[Any]) -> object:
+        return frozenset(self._list(found))
 
-    def _list(self, found: Iterable[Any]) -> object:
-        return tuple([self._walk(each) for each in found])
+    def _list(self, found: Collection[Any]) -> tuple[object, ...]:
+        if not found:
+            return ()
+        walked: list[object] = []
+        for each in found:
+            kind: type = type(each)
+            if kind in PLAIN:
+                walked.append(each)
+            else:
+                known = self._frozen.get(id(each))
+                walked.append(_walk_of(kind)(self, each) if known is None else known[1])
+        return tuple(walked)
 
     # --- what has numbers or an order that do not count -----------------------------------------------------
 
     def _world(self, world: World) -> object:
-        monitor = world.recorder.ledger
-        assert isinstance(monitor, Monitor)
         left = frozenset(index + 1 for index in range(len(world.steps)) if index not in world.done)
         waiting = {number: error for number, error in world.replies.items() if self._step(number) in left}
         saves = [(self._operation(world.running[number]), save) for number, save in world.saves.items()]
         return (
             self._object(world),
-            alike.key(monitor, alike.Ahead(steps=left)),
+            alike.key(monitor_of(world), alike.Ahead(Hope.LISTED not in self._hopes, left, self._safe)),
             left,
             frozenset((self._commands.get(number, number), error) for number, error in waiting.items()),
             frozenset((by, save.node, save.checkpoint, save.version, save.trigger) for by, save in saves),
-            tuple((self._operation(each), self._answers(world, each)) for each in self._sorted(world.running.values())),
         )
 
     def _step(self, command: int) -> int | None:
@@ -227,17 +231,17 @@ class Fingerprints:
             self._frozen[id(operation)] = operation, number
         return number
 
-    def _sorted(self, running: Iterable[Running]) -> list[Running]:
-        return sorted(running, key=self._operation)
-
-    def _answers(self, world: World, running: Running) -> object:
-        flight = world.clock.flights.of(running.number)
-        waits = flight is not None and isinstance(flight.effect, AwaitBeat)
-        if waits and isinstance(running.operation, FORGETFUL):
-            return None
-        if not isinstance(running.operation, SHORT_SIGHTED):
-            return self._walk(running.answers)
-        return tuple(self._walk(each.plan if isinstance(each, Cluster) else each) for each in running.answers)
+    def _running(self, clock: Clock, running: Running) -> object:
+        """An operation, what it remembers, and what it waits for or has come due with."""
+        flight, answers = clock.flights.of(running.number), running.answers
+        if isinstance(running.operation, SHORT_SIGHTED):
+            answers = [each.plan if type(each) is Cluster else each for each in answers]
+        elif flight is not None and isinstance(flight.effect, AwaitBeat) and isinstance(running.operation, FORGETFUL):
+            answers = []
+        if flight is not None:
+            return self._flight(flight), self._list(answers)
+        due = [each for each in clock.ready if each.running is running]
+        return self._operation(running), self._list(due), self._list(answers)
 
     def _playing(self, playing: Playing) -> object:
         told = self._walk(playing.ask), self._walk(playing.answer), self._walk(playing.machine.key())
@@ -250,7 +254,7 @@ class Fingerprints:
             walk(flight.effect),
             None if flight.condition is None else walk(flight.condition),
             None if flight.answer is None else walk(flight.answer),
-            flight.length if type(flight.length) is int else walk(flight.length),
+            walk(flight.length) if flight.due is None or isinstance(flight.effect, MEASURED) else None,
             None if flight.parked or flight.due is None else walk(flight.due),
             None if flight.series is None else (flight.series, flight.matters, flight.counting, walk(flight.again)),
             flight.on_disk,
@@ -262,14 +266,10 @@ class Fingerprints:
         return tuple([(name, self._walk(each.since), self._walk(each.interval)) for name, each in series])
 
     def _disk(self, disk: QuorumDisk) -> object:
-        files = ((folder, sorted(names.items())) for folder, names in sorted(disk.files.items()))
-        return self._object(disk), tuple([(folder, self._walk(names)) for folder, names in files])
-
-    def _clock(self, clock: Clock) -> object:
-        flights = sorted(clock.flights, key=lambda flight: self._operation(flight.running))
-        ready = sorted(clock.ready, key=lambda flight: self._operation(flight.running))
-        queue = tuple(self._operation(flight.running) for flight in clock.queue)
-        return self._walk(flights), self._walk(ready), queue
+        files = [
+            (folder, frozenset(zip(of, self._list(of.values()), strict=True))) for folder, of in disk.files.items()
+        ]
+        return self._object(disk), frozenset(files)
 
     def _machine(self, machine: Machine) -> object:
         """Its registry, and what is watched and held open there; the numbers of handles do not count."""
@@ -279,9 +279,7 @@ class Fingerprints:
         return (
             machine.name,
             registry.root.digest,
-            machine.flushed.digest,
-            machine.unflushed,
-            machine.dirty,
+            None if machine.name in self._safe else (machine.flushed.digest, machine.unflushed, machine.dirty),
             frozenset((checkpoint, watches.get(number)) for checkpoint, number in machine.watches.items()),
             frozenset((key, handles.get(number)) for key, number in machine.opened.items()),
             tuple(each for number, each in (*handles.items(), *watches.items()) if number not in named),
@@ -309,7 +307,7 @@ class Fingerprints:
                     for each in names
                 ]
             )
-        key = kind, tuple([self._walk(getattr(found, each)) for each in names])
+        key = kind, self._list(_fields(kind)(found))
         if len(self._times) > before or not kind.__struct_config__.frozen:
             return key
         number = self._numbers.setdefault(key, len(self._numbers))
@@ -324,11 +322,11 @@ class Fingerprints:
 
     def _object(self, found: object) -> object:
         kind: type = type(found)
-        names: Iterable[str] = _counted(kind)
+        fields = [*_fields(kind)(found)]
         if hasattr(found, "__dict__"):
             left_out = NOT_COUNTED.get(kind, frozenset())
-            names = (*names, *(name for name in vars(found) if name not in left_out))
-        return kind, tuple([self._walk(getattr(found, name)) for name in names])
+            fields += [each for name, each in sorted(vars(found).items()) if name not in left_out]
+        return kind, self._list(fields)
 
 
 Walk = Callable[["Fingerprints", Any], object]
@@ -348,12 +346,16 @@ _WALKS: dict[type, Walk] = {
     Playing: Fingerprints._playing,
     Running: Fingerprints._operation,
     Flight: Fingerprints._flight,
-    Clock: Fingerprints._clock,
     Beats: Fingerprints._beats,
     Machine: Fingerprints._machine,
     QuorumDisk: Fingerprints._disk,
 }
 """How each kind of thing is walked; everything else is by its fields."""
+
+
+@cache
+def _walk_of(kind: type) -> Walk:
+    return next((_WALKS[each] for each in kind.__mro__ if each in _WALKS), Fingerprints._object)
 
 
 @cache
@@ -365,7 +367,15 @@ def _counted(kind: type) -> tuple[str, ...]:
     return tuple(name for each in kind.__mro__ for name in getattr(each, "__slots__", ()) if name not in left_out)
 
 
-def _monitor(run: Run) -> Monitor:
-    monitor = run.world.recorder.ledger
+@cache
+def _fields(kind: type) -> Callable[[object], tuple[object, ...]]:
+    """What reads those fields."""
+    names = _counted(kind)
+    return attrgetter(*names) if len(names) > 1 else lambda found: (getattr(found, *names),) if names else ()
+
+
+def monitor_of(world: World) -> Monitor:
+    """What judges an explored run."""
+    monitor = world.recorder.ledger
     assert isinstance(monitor, Monitor), "an explored run is judged as it goes"
     return monitor

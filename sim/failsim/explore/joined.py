@@ -21,13 +21,12 @@ from collections.abc import Iterable, Iterator
 from operator import ge
 
 from failsim.driver.run import Run
-from failsim.explore.deaths import forget_failures
-from failsim.explore.fingerprint import Bounds, Fingerprint, Times
+from failsim.explore.deaths import forget_failures, forget_flushes
+from failsim.explore.fingerprint import Bounds, Fingerprint, Times, monitor_of
 from failsim.explore.outcome import Outcome, outcome
 from failsim.explore.region import Region
-from failsim.explore.search import Open, Search
+from failsim.explore.search import Mark, Open, Search
 from failsim.history.events import AnyEvent, PassedOver
-from failsim.judge.monitor import Monitor
 from failsim.judge.verdict import Verdict
 from msgspec import Struct
 
@@ -93,7 +92,12 @@ class Joined(Search):
 
     def __init__(self, search: Search) -> None:
         super().__init__(
-            search.scenario, policy=search.policy, until=search.until, reductions=search.reductions, borders=True
+            search.scenario,
+            policy=search.policy,
+            until=search.until,
+            reductions=search.reductions,
+            borders=True,
+            hopes=search.hopes,
         )
         self.fingerprints = search.fingerprints
         self.passed_over: dict[tuple[int, str], PassedOver] = {}
@@ -114,15 +118,19 @@ class Joined(Search):
                 return
             *_, self._here, state = heapq.heappop(self._waiting)
             state.waits = False
-            self._add(Open(state.run, state.region.loosened(state.times, state.bounds), (), (), asleep=frozenset()))
+            self._add(Open(Mark(state.run, state.region.loosened(state.times, state.bounds), asleep=frozenset())))
+
+    def covers(self, found: Fingerprint) -> bool:
+        """Whether all these runs are among those of a state: else they may come to more than their gist is known to."""
+        return any(all(map(ge, each.bounds, found.bounds)) for each in self._states.get(found.key, ()))
 
     def outcomes(self) -> dict[int, frozenset[Aspect]]:
-        """What runs can come to from each state, by the key of its fingerprint."""
+        """What runs can come to from each state, by the gist of its fingerprint."""
         before: dict[int, list[int]] = {}
         for state, others in self._leads.items():
             for other in others:
                 before.setdefault(other, []).append(state)
-        found = {state: set(self._comes.get(state, ())) for state in (START, *self._states)}
+        found = {state: set(self._comes.get(state, ())) for state in (START, *before)}
         grown = [state for state, come_to in found.items() if come_to]
         while grown:
             state = grown.pop()
@@ -138,12 +146,13 @@ class Joined(Search):
         """Never at once: it waits, and others may join it."""
         region = self.path.region
         forget_failures(run.world)
+        forget_flushes(run.world)
         self._note_lines(run.world.recorder.take())
         found = self.fingerprints.of(run, region)
-        self._leads.setdefault(self._here, set()).add(found.key)
-        states = self._states.setdefault(found.key, [])
-        if any(all(map(ge, each.bounds, found.bounds)) for each in states):
+        self._leads.setdefault(self._here, set()).add(found.gist)
+        if self.covers(found):
             return False
+        states = self._states.setdefault(found.key, [])
         state = next((each for each in states if each.join(run, region, found)), None)
         if state is None:
             state = State(run, region, found.times, found.bounds)
@@ -151,7 +160,7 @@ class Joined(Search):
         if not state.waits:
             state.waits = True
             self._count += 1
-            heapq.heappush(self._waiting, (*self._advanced(run), self._count, found.key, state))
+            heapq.heappush(self._waiting, (*self._advanced(run), self._count, found.gist, state))
         return False
 
     def _advanced(self, run: Run) -> tuple[int, int]:
@@ -163,8 +172,7 @@ class Joined(Search):
         self._note_lines(run.finish())
         if run.missed:
             return  # a fault that comes after the end is none, and that run is there
-        monitor = run.world.recorder.ledger
-        assert isinstance(monitor, Monitor), "an explored run is judged as it goes"
+        monitor = monitor_of(run.world)
         assert monitor.end is not None, "a run that is finished has ended"
         self._comes.setdefault(self._here, set()).update(aspects(outcome(Verdict([monitor.end], monitor=monitor))))
 

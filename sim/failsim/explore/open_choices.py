@@ -45,9 +45,20 @@ class OpenChoices(Choices):
         other._counts = dict(self._counts)
         return other
 
+    @property
+    def to_come(self) -> tuple[int, ...]:
+        """For each choice that is named, how many on its subject are still to be made up to it."""
+        named = (name.rpartition("/") for name in (*self.pinned, *sorted(self.only or ())))
+        return tuple(max(0, int(count) - self._counts.get(of, 0)) for of, _, count in named if count.isdecimal())
+
     def first(self, subject: str, tied: Sequence[Flight], world: World) -> int:
-        possible = to_be_first(world, tied) if self.reduced else ()
+        if not self._is_open(f"{subject}/{self._counts.get(subject, 0) + 1}"):
+            self.path.asleep = self.path.asleep and frozenset()
+            return self._picked(subject, len(tied))
+        possible = to_be_first(world, tied) if self.reduced else range(len(tied))
         if self.path.asleep is None:
+            if len(possible) > 1:
+                self.path.before_fork()
             return self._picked(subject, len(tied), possible)
         return self._awake(subject, tied, possible, world)
 
@@ -55,9 +66,11 @@ class OpenChoices(Choices):
         """One of those that do not sleep. Raises Known where all do."""
         names = [(each.running.number, len(each.running.answers)) for each in tied]
         asleep = {number for number, name in enumerate(names) if name in (self.path.asleep or ())}
-        awake = [number for number in possible or range(len(tied)) if number not in asleep]
+        awake = [number for number in possible if number not in asleep]
         if not awake:
             raise Known
+        if len(awake) > 1:
+            self.path.before_fork()
         taken = self._picked(subject, len(tied), awake)
         known = sorted(asleep.union(number for number in awake if number < taken))
         self.path.asleep = frozenset(names[each] for each in undisturbed(world, tied, taken, known))
@@ -104,10 +117,14 @@ class OpenChoices(Choices):
         count = self._counts[subject] = self._counts.get(subject, 0) + 1
         return f"{subject}/{count}"
 
+    def _is_open(self, name: str) -> bool:
+        among = self.only is None or name in self.only or name.partition("/")[0] in self.only
+        return among and name not in self.pinned
+
     def _pinned(self, name: str, low: int, high: int) -> int | None:
         """What the scenario's `choices:` say, as long as that is possible. Raises RunError."""
         found = self.pinned.get(name)
-        if found is None and self.only is not None and self.only.isdisjoint((name, name.partition("/")[0])):
+        if found is None and not self._is_open(name):
             return low
         if found is not None and not low <= found <= high:
             raise RunError(f"choices: '{name}' is {found:,} and lies between {low:,} and {high:,} (in microseconds)")

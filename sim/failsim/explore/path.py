@@ -9,12 +9,11 @@ Units:    microseconds.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from failsim.explore.region import Drawn, Grid, Region
-from failsim.explore.undecided import Moment, NotExact
-from failsim.explore.zone import Zone
+from failsim.explore.undecided import Instant, Moment, NotExact, instant
 from msgspec.structs import replace
 
 Asleep = frozenset[tuple[int, int]]
@@ -34,17 +33,18 @@ class Known(Exception):  # noqa: N818 - nothing is wrong
 class Path:
     """A region that is being told apart from its neighbours.
 
-    `made`: which way it went at each fork since the last step, in order; `open`: the ways that it did not go, in the
-    same form. `now`: the present instant, `world`: where all this happens.
+    `made`: which way it went at each fork since the last mark, in order; `open`: the ways that it did not go, in the
+    same form. `forks`: how many since it was taken up. `now`: the present instant, `world`: where all this happens.
 
     `borders`: an instant at which two things come due by chance has no way of its own; it counts as the border of the
     one order, and of the other. `asleep`: what is due and need not be next, since another path took it first and what
-    has gone on since does not mind; None where nobody keeps that.
+    has gone on since does not mind; None where nobody keeps that. `forking`: told by `before_fork`.
     """
 
-    __slots__ = ("_pending", "asleep", "borders", "made", "now", "open", "region", "world")
+    __slots__ = ("_pending", "asleep", "borders", "forking", "forks", "made", "now", "open", "region", "world")
 
     def __init__(self, *, borders: bool = False) -> None:
+        self.forking: Callable[[], None] | None = None
         self.borders = borders
         self.world: World | None = None
         self.asleep: Asleep | None = None
@@ -55,10 +55,11 @@ class Path:
         self.region = region
         self.now = now
         self._pending = list(reversed(script))
-        self.step()
+        self.forks = 0
+        self.mark()
 
-    def step(self) -> None:
-        """What follows is another step."""
+    def mark(self) -> None:
+        """Ways are told from here on."""
         self.made: list[int] = []
         self.open: list[tuple[int, ...]] = []
 
@@ -67,17 +68,17 @@ class Path:
         """Whether forks ahead are decided already."""
         return bool(self._pending)
 
-    def possible(self, ways: Sequence[Sequence[Constraint]]) -> list[int]:
-        """The numbers of those ways that a run of the region goes."""
-        return [number for number, way in enumerate(ways) if _possible(self.region.zone, way)]
+    def before_fork(self) -> None:
+        """The path is about to fork, and no operation is in the middle of anything: the run could be taken up here."""
+        if self.forking is not None and not self._pending:
+            self.forking()
 
     def decide(self, ways: Sequence[Sequence[Constraint]], possible: Sequence[int] = ()) -> int:
         """Which of some ways, that exclude each other and leave nothing out, the path goes: its number.
 
-        `possible`: those that are, where the caller knows them.
+        `possible`: those that a run of the region goes, if that is not all of them.
         """
-        possible = possible or self.possible(ways)
-        assert possible, f"no way is possible of {ways}"
+        possible = possible or range(len(ways))
         taken = possible[0]
         if len(possible) > 1:
             if self._pending:
@@ -85,21 +86,23 @@ class Path:
             else:
                 self.open += [(*self.made, other) for other in possible[1:]]
             self.made.append(taken)
+            self.forks += 1
         for i, j, most in ways[taken]:
             self.region.zone.require(i, j, most)
         self.region.tighten()
         return taken
 
-    def may(self, constraint: Constraint) -> bool:
-        """Whether a run of the region keeps the constraint."""
-        return self.region.zone.allows(*constraint)
+    def may(self, one: Instant, other: Instant, more: int = 0) -> bool:
+        """Whether in a run of the region the one instant is the other, and so much more, at the latest."""
+        return self.region.zone.rows[other[0]][one[0]] + other[1] + more >= one[1]
 
     # --- beats --------------------------------------------------------------------------------------------
 
     def multiple(self, i: int, j: int, constant: int, interval: int) -> int | Moment:
         """The largest multiple of `interval` that is not above `x[i] - x[j] + constant`.
 
-        Where several are possible, which one it is stays open: an instant on a grid.
+        Where several are possible, which one it is stays open: an instant on a grid. With borders it is one
+        in any case, so that runs which have come to different beats can be joined.
         """
         region = self.region
         zone = region.zone
@@ -110,11 +113,12 @@ class Path:
             last = (constant + zone.bound(i, anchor)) // interval
             counted.append((last - first, anchor, first))
         many, anchor, first = min(counted)
-        if many:
+        if many or (self.borders and anchor == j):
             beat = zone.add()
             zone.require(beat, i, constant)
             zone.require(i, beat, interval - 1 - constant)
             region.grids[beat] = Grid(beat, i, constant, j, interval)
+            region.tighten()
             return Moment(self, {beat: 1}, 0) - self._instant(j)
         return self._instant(anchor) + first * interval - self._instant(j)
 
@@ -143,7 +147,7 @@ class Path:
 
     def here(self) -> tuple[int, int]:
         """The present instant, as a variable and what comes on top."""
-        return (0, self.now) if isinstance(self.now, int) else self.now.instant()
+        return instant(self.now)
 
     def ends(self, length: int | Moment) -> int | Moment:
         """When a wait of that length that begins now is over."""
@@ -168,17 +172,3 @@ class Path:
             zone.free(variable)
             start, later = self._start(variable, low, high)
         region.drawn[variable] = replace(drawn, since=(start, later), begun=True)
-
-
-def _possible(zone: Zone, way: Sequence[Constraint]) -> bool:
-    if not all(zone.allows(i, j, most) for i, j, most in way):
-        return False
-    if len(way) < 2:
-        return True
-    # Each by itself is not all of them together.
-    trial = zone.copy()
-    for i, j, most in way:
-        if not trial.allows(i, j, most):
-            return False
-        trial.require(i, j, most)
-    return True

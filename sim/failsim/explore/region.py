@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import gcd
 
-from failsim.explore.zone import FAR, Zone
+from failsim.explore.zone import NEAR, Zone
 from msgspec import Struct
 
 
@@ -89,7 +89,7 @@ class Region:
         No run is lost: a beat is a multiple of its interval after its base, and two beats whose bases are a known time
         apart are that and a multiple of the greatest common divisor of their intervals apart.
         """
-        return _tightened(self.zone, list(self.grids.values()))
+        return not self.grids or _tightened(self.zone, list(self.grids.values()))
 
     def binding(self, asked: set[int]) -> list[Grid]:
         """The beats whose grids still say something of the variables that are asked for, or are such variables.
@@ -226,7 +226,7 @@ def _tightened(zone: Zone, grids: Sequence[Grid]) -> bool:
             for other, between, step in pairs:
                 for i, j, offset in ((one.variable, other, between), (other, one.variable, -between)):
                     most = zone.bound(i, j)
-                    if most >= FAR // 2 or not (beyond := (most - offset) % step):
+                    if most >= NEAR or not (beyond := (most - offset) % step):
                         continue
                     if not zone.allows(i, j, most - beyond):
                         return False

@@ -9,11 +9,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from itertools import islice
-from typing import NoReturn
 
 from failsim.checkpoint.policy import Policy
-from failsim.driver.choices import Pinned
+from failsim.driver.choices import Pinned, Source, quiet
 from failsim.explore.executors import processes
+from failsim.explore.fingerprint import Fingerprint
+from failsim.explore.hopes import Hope
 from failsim.explore.joined import START, Aspect, Joined, aspects
 from failsim.explore.outcome import Outcome, outcome
 from failsim.explore.replay import Told, tell
@@ -24,8 +25,8 @@ from failsim.scenario.model import Scenario
 from msgspec import Struct
 from msgspec.structs import replace
 
-MANY = 200
-"""Ways that are taken before it is found out what all the others can come to."""
+MANY = 80
+"""Where so many ways are known, it is first found out what they all can come to."""
 
 SHORTER = 100
 """Ways that are taken once all that there is has been found: there may be shorter ones to it."""
@@ -51,16 +52,26 @@ class Work(Struct, frozen=True):
     policy: Policy | None = None
     until: int | None = None
     reductions: frozenset[Reduction] = USUAL
+    hopes: frozenset[Hope] = frozenset()
 
-    def search(self, scripts: Iterable[tuple[int, ...]] = ((),)) -> Search:
+    def search(
+        self, scripts: Iterable[tuple[int, ...]] = ((),), *, only: frozenset[str] | None = None, borders: bool = False
+    ) -> Search:
         """A search of what lies beyond these forks; by default, of everything."""
-        return Search(self.scenario, policy=self.policy, until=self.until, reductions=self.reductions, scripts=scripts)
+        return Search(
+            self.scenario,
+            policy=self.policy,
+            until=self.until,
+            reductions=self.reductions if only is None else ALL,
+            scripts=scripts,
+            only=only,
+            borders=borders,
+            hopes=self.hopes,
+        )
 
     def only(self, names: Iterable[str], few: int) -> Iterator[Leaf]:
         """The first few schedules that depart in these choices alone, or in all choices of a site (`order`)."""
-        how = ALL - {Reduction.STATES}
-        search = Search(self.scenario, policy=self.policy, until=self.until, reductions=how, only=frozenset(names))
-        return islice(search, few)
+        return islice(self.search(only=frozenset(names)), few)
 
     def orders(self, choices: Mapping[str, int]) -> Iterator[dict[str, int]]:
         """The choices of runs at the same times in which what comes due at one instant does so in another order."""
@@ -68,26 +79,10 @@ class Work(Struct, frozen=True):
         there = replace(self, scenario=replace(self.scenario, choices={**self.scenario.choices, **times}))
         yield from ({**times, **other.choices()} for other in there.only(["order"], FEW))
 
-    def run(self, choices: Mapping[str, int]) -> Told:
+    def run(self, choices: Mapping[str, int], others: Source = quiet) -> Told:
         """The run of these choices in the simulated world."""
-        source = Pinned({**self.scenario.choices, **choices})
+        source = Pinned({**self.scenario.choices, **choices}, others)
         return tell(self.scenario, policy=self.policy, until=self.until, source=source)
-
-    def sole(self) -> Told | None:
-        """The run of a scenario that leaves nothing open; None where something is, or a run breaks a rule."""
-        try:
-            source = Pinned(self.scenario.choices, _open)
-            return tell(self.scenario, policy=self.policy, until=self.until, source=source)
-        except (_Open, AssertionError):
-            return None
-
-
-class _Open(Exception):  # noqa: N818 - nothing is wrong
-    """There is more than one way."""
-
-
-def _open(name: str, low: int, high: int) -> NoReturn:
-    raise _Open
 
 
 class Runs:
@@ -95,21 +90,34 @@ class Runs:
 
     def __init__(self, work: Work) -> None:
         self._work = work
-        self._told: dict[str, Told] = {}
+        self._told: dict[frozenset[tuple[str, int]], Told] = {}
 
     def told(self, witness: Witness) -> Told:
         """That schedule's run."""
-        if witness.history not in self._told:
-            choices = witness.choices
-            assert self.made(choices) == witness, f"the explorer and the world disagree on {choices}"
-        return self._told[witness.history]
+        told = self.made(witness.choices)
+        assert told.history == witness.history, f"the explorer and the world disagree on {witness.choices}"
+        return told
 
-    def made(self, choices: dict[str, int], told: Told | None = None) -> Witness:
-        """Make the run of these choices, if it is not there yet, and keep it: the schedule that it is."""
-        told = told or self._work.run(choices)
-        witness = Witness.of(choices, told.history)
-        self._told[witness.history] = told
-        return witness
+    def made(self, choices: dict[str, int]) -> Told:
+        """The run of these choices, which is made if it is not there yet, and kept."""
+        which = frozenset(choices.items())
+        if which not in self._told:
+            self._told[which] = self._work.run(choices)
+        return self._told[which]
+
+    def sole(self) -> Told | None:
+        """The run of a scenario that leaves nothing open; None where something is, or the run breaks a rule."""
+        asked = []
+
+        def noted(name: str, low: int, high: int) -> int:
+            asked.append(name)
+            return low
+
+        try:
+            told = self._told[frozenset()] = self._work.run({}, noted)
+        except AssertionError:
+            return None
+        return None if asked else told
 
 
 class Part(Struct):
@@ -120,11 +128,11 @@ class Part(Struct):
     reasons: dict[str, int] = {}
 
 
-def take_sole(runs: Runs, part: Part, told: Told, progress: Progress | None, news: News | None) -> None:
+def take_sole(part: Part, told: Told, progress: Progress | None, news: News | None) -> None:
     """Count the run of a scenario that leaves nothing open: there is no other."""
     come_to = outcome(Verdict(told.history, monitor=told.monitor))
     part.tally.not_run |= dict.fromkeys(not_run(told.history))
-    part.tally.count(come_to, Found(1, runs.made({}, told), 0))
+    part.tally.count(come_to, Found(1, Witness.of({}, told.history), 0))
     part.beyond = []
     if news is not None:
         news(come_to)
@@ -138,14 +146,15 @@ def explore(work: Work, part: Part, at_most: int, progress: Progress | None = No
     search = work.search(part.beyond)
     end = part.tally.schedules + at_most
     there_is: frozenset[Aspect] | None = None
-    known_for = 0
+    known_for, may_join = 0, Reduction.JOINED in search.reductions
     try:
         for taken, leaf in enumerate(search.ways(), 1):
             known = len(part.tally.found)
             if leaf is not None:
                 part.tally.add(leaf)
-            if taken == MANY and search.left and Reduction.JOINED in search.reductions:
-                there_is = _join(search, part, progress)
+            if may_join and search.left and taken + search.left >= MANY:
+                may_join = False
+                there_is = _join(work, search, part, progress)
             if news is not None:
                 for come_to in islice(part.tally.found, known, None):
                     news(come_to)
@@ -158,6 +167,7 @@ def explore(work: Work, part: Part, at_most: int, progress: Progress | None = No
                 known_for += not search.deep
                 if known_for > SHORTER:
                     search.leave()
+                    part.tally.hasty = True
     finally:
         part.beyond = search.beyond
         for reason, times in search.reasons.items():
@@ -165,7 +175,7 @@ def explore(work: Work, part: Part, at_most: int, progress: Progress | None = No
     return part
 
 
-def _join(search: Search, part: Part, progress: Progress | None) -> frozenset[Aspect] | None:
+def _join(work: Work, search: Search, part: Part, progress: Progress | None) -> frozenset[Aspect] | None:
     """All that schedules come to, if that can be told: the search then goes on only where something is to be found."""
     joined = Joined(search)
     for left in joined.follow():
@@ -177,52 +187,49 @@ def _join(search: Search, part: Part, progress: Progress | None) -> frozenset[As
     outcomes, shortest = joined.outcomes(), part.tally.shortest
     there_is = outcomes[START]
 
-    def worth(state: int, departures: int) -> bool:
-        """First what no schedule has shown yet, then what one shows with more departures."""
-        if state not in outcomes:
+    def ahead(state: Fingerprint | None) -> frozenset[Aspect]:
+        return there_is if state is None else outcomes.get(state.gist, there_is)
+
+    def worth(state: Fingerprint | None, departures: int) -> bool:
+        """It may lead to what no schedule has shown yet, or seems to lead to what one shows with more departures."""
+        if not shortest.keys() >= there_is and (state is None or not joined.covers(state)):
             return True
-        missing = there_is - shortest.keys()
-        if missing:
-            return not missing.isdisjoint(outcomes[state])
-        return any(shortest[aspect] > departures for aspect in outcomes[state])
+        return any(aspect not in shortest or shortest[aspect] > departures for aspect in ahead(state))
 
     search.worth = worth
-    _lead(search, part.tally, there_is)
+    leading = work.search(borders=True)
+    leading.fingerprints.keep(search.fingerprints)
+    leading.worth, leading.deep = lambda state, _: not shortest.keys() >= ahead(state), True
+    _lead(work, leading, part.tally)
+    failures = work.only(["may"], FAILURES)
+    while not shortest.keys() >= there_is and (schedule := next(failures, None)) is not None:
+        part.tally.add(schedule)
     return there_is
 
 
-def _lead(search: Search, tally: Tally, there_is: frozenset[Aspect]) -> None:
-    """Find schedules to what none has shown yet; some may be left to the search.
-
-    Most need nothing but a failure at its moment; to the others lead the states that were joined.
-    """
-    work = Work(search.scenario, search.policy, search.until, search.reductions)
-    for schedule in work.only(["may"], FAILURES):
-        if tally.shortest.keys() >= there_is:
-            return
-        tally.add(schedule)
-    leading = Search(search.scenario, policy=search.policy, until=search.until, borders=True)
-    leading.fingerprints.keep(search.fingerprints)
-    leading.worth, leading.deep = search.worth, True
+def _lead(work: Work, leading: Search, tally: Tally) -> None:
+    """Find schedules to what none has shown yet, along the states that were joined; some may be left to the search."""
     for leaf in islice(leading.ways(), LEADING):
         if leaf is not None and not leaf.broken:
-            for times in (leaf.region.roundest(), leaf.region.midmost()):
-                choices, there = leaf.choices(times), set(aspects(outcome(Verdict(leaf.history(times)))))
-                for run in (choices, *work.orders(choices)):
-                    # What a region with borders says of its runs may hold on a border alone, in one of its orders.
-                    if tally.shortest.keys() >= there:
-                        break
-                    _show(work, tally, run, leaf.region.departures)
-        if tally.shortest.keys() >= there_is:
-            break
+            there, runs = set(aspects(leaf.outcome())), _runs_of(work, leaf)
+            while not tally.shortest.keys() >= there and (run := next(runs, None)) is not None:
+                _show(work, tally, run, leaf.region.departures)
+
+
+def _runs_of(work: Work, leaf: Leaf) -> Iterator[dict[str, int]]:
+    """Choices to try: what a region with borders says of its runs may hold on a border alone, in one of its orders."""
+    both = leaf.choices(leaf.region.roundest()), leaf.choices(leaf.region.midmost())
+    yield from both
+    for choices in both:
+        yield from (other for other in work.orders(choices) if other != choices)
 
 
 def _show(work: Work, tally: Tally, choices: dict[str, int], least: int) -> None:
     """Count the run of these choices, if it comes to what no schedule has shown."""
-    history = work.run(choices).history
-    come_to = outcome(Verdict(history))
+    told = work.run(choices)
+    come_to = outcome(Verdict(told.history, monitor=told.monitor))
     if not tally.shortest.keys() >= set(aspects(come_to)):
-        tally.count(come_to, Found(1, Witness.of(choices, history), least))
+        tally.count(come_to, Found(1, Witness.of(choices, told.history), least))
 
 
 def explore_together(

@@ -2,8 +2,8 @@
 
 Where there are too many, `failsim.explore.joined` says what they all can come to, and this one what leads there.
 
-A path is taken a step of the world at a time. Before a step that is seen to fork the run is copied, so that the other
-ways can be taken later from there; where a step turns out to fork within, they are taken from the copy before it. The
+A path is taken a step of the world at a time. Where it forks between two operations the run is copied, so that the
+other ways can be taken later from there; where it forks within one, they are taken from the copy before it. The
 ways that depart least from the first are taken first.
 
 Holds:    the regions of all leaves share no run, and together with what is left open they are all runs there are; with
@@ -21,15 +21,20 @@ from enum import StrEnum
 import msgspec
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
+from failsim.driver.polls import stop_all_polls
 from failsim.driver.run import Run
 from failsim.explore.clock import Clock
-from failsim.explore.fingerprint import Fingerprints
+from failsim.explore.fingerprint import Fingerprint, Fingerprints, monitor_of
+from failsim.explore.hopes import Hope, hold
 from failsim.explore.open_choices import OpenChoices
+from failsim.explore.outcome import Outcome, outcome
 from failsim.explore.path import Asleep, Known, Path
 from failsim.explore.region import Region
 from failsim.explore.undecided import Moment, NotExact
 from failsim.history.events import AnyEvent
+from failsim.judge.anomalies import unordered
 from failsim.judge.monitor import Monitor
+from failsim.judge.verdict import Verdict
 from failsim.registry import KeyTree
 from failsim.scenario.model import Scenario
 from failsim.simulated.ground import SimulatedGround
@@ -61,6 +66,9 @@ HISTORIES = frozenset({Reduction.SYMMETRY})
 TIED = 3
 """Where at most so many things are still to come at one instant, states are compared after it: few orders are left."""
 
+FEW_STEPS = 3
+"""To take so many steps of a scenario costs less than to find out that another path has."""
+
 AT_MOST = 100_000
 """So many schedules are explored unless the call says otherwise."""
 
@@ -75,13 +83,22 @@ class Leaf(Struct):
     """A path that has come to its end: the region of its runs, and their events with undecided times.
 
     `broken`: the rule of failsim's own that these runs broke, and no events. `missed`: the times of faults that lie
-    after the end of these runs.
+    after the end of these runs. `monitor` has judged them.
     """
 
     region: Region
     events: tuple[AnyEvent, ...]
     broken: str = ""
     missed: tuple[str, ...] = ()
+    monitor: Monitor | None = None
+
+    def outcome(self) -> Outcome:
+        """What all its runs come to."""
+        if self.monitor is None:
+            return Outcome(failures=(f"failsim broke a rule of its own, please report it: {self.broken}",))
+        if len(unordered(self.monitor, 0)) > 1:  # they are told in the order of their times
+            return outcome(Verdict(self.history(self.region.roundest())))
+        return outcome(Verdict(self.events, monitor=self.monitor))
 
     def history(self, solution: list[int] | None = None) -> tuple[AnyEvent, ...]:
         """The history of one of its runs: by default that with the earliest times."""
@@ -90,12 +107,10 @@ class Leaf(Struct):
 
     def _decided(self, event: AnyEvent, times: list[int]) -> AnyEvent:
         """The event, where its times are these."""
-        open_fields = {name: field for name in TIMES if isinstance(field := getattr(event, name, None), Moment)}
-        if not open_fields:
-            return event
-        return msgspec.structs.replace(
-            event, **{name: field.within(self.region, times) for name, field in open_fields.items()}
-        )
+        for name in TIMES:
+            if isinstance(field := getattr(event, name, None), Moment):
+                event = msgspec.structs.replace(event, **{name: field.within(self.region, times)})
+        return event
 
     def choices(self, solution: list[int] | None = None) -> dict[str, int]:
         """The choices that repeat that run."""
@@ -105,35 +120,32 @@ class Leaf(Struct):
 class Mark(Struct):
     """Where a path can be taken up again (None: before time starts), with its region there.
 
-    `before`: the forks up to there, `since`: those that came after it on the path. `asleep`: see `Path`.
+    `before`: the forks up to there. `asleep`: see `Path`. `state`: the last one before it that was compared.
     """
 
     run: Run | None
     region: Region
-    before: tuple[int, ...]
-    asleep: Asleep | None
-    since: tuple[int, ...] = ()
+    before: tuple[int, ...] = ()
+    asleep: Asleep | None = None
+    state: Fingerprint | None = None
 
 
 class Open(Struct):
-    """A way not taken yet: where to take it up, the region there, the forks up to there, and those from there on.
+    """A way not taken yet: where to take it up, and the forks from there on.
 
     `departures`: in how many forks it does not go the first way.
     """
 
-    run: Run | None
-    region: Region
-    before: tuple[int, ...]
-    script: tuple[int, ...]
+    mark: Mark
+    script: tuple[int, ...] = ()
     departures: int = 0
-    asleep: Asleep | None = None
 
 
 class Search:
     """All paths of a scenario. Iterates over the leaves; what could not be decided is in `reasons`, once each.
 
     `only`: see `OpenChoices`. `borders`: see `Path`; then regions share runs, and one on a border may go another way
-    than its region says.
+    than its region says. `hopes`: with any, it may raise `Belied`.
     `worth`: whether to go on from a state, by its fingerprint and the fewest departures of a schedule that does; None:
     from all. `deep`: whether the ways that were found last are taken first, not those that depart least.
     """
@@ -148,19 +160,22 @@ class Search:
         scripts: Iterable[tuple[int, ...]] = ((),),
         only: frozenset[str] | None = None,
         borders: bool = False,
+        hopes: frozenset[Hope] = frozenset(),
     ) -> None:
         self.scenario = scenario
         self.path = Path(borders=borders)
-        self.reductions = reductions if Fingerprints.tell(scenario) else reductions - {Reduction.STATES}
-        self.fingerprints = Fingerprints()
-        self.worth: Callable[[int, int], bool] | None = None
+        self.reductions, self.hopes = reductions, hopes
+        self.fingerprints = Fingerprints(hopes)
+        self.worth: Callable[[Fingerprint | None, int], bool] | None = None
         self.deep = False
         self.reasons: dict[str, int] = {}
         self.policy, self.until, self._only = policy, until, only
         self._open: list[tuple[int, int, Open]] = []
         self._count = 0
+        self._moved = False
+        self._state: Fingerprint | None = None
         for script in scripts:
-            self._add(Open(None, Region(), (), script))
+            self._add(Open(Mark(None, Region()), script))
 
     @property
     def left(self) -> int:
@@ -170,7 +185,7 @@ class Search:
     @property
     def beyond(self) -> list[tuple[int, ...]]:
         """Those ways, as what is to be decided at each fork from the start, the next to be taken first."""
-        return [(*way.before, *way.script) for _, _, way in sorted(self._open, key=lambda each: each[:2])]
+        return [(*way.mark.before, *way.script) for _, _, way in sorted(self._open, key=lambda each: each[:2])]
 
     def leave(self) -> None:
         """Take no more ways: what they lead to is known."""
@@ -183,6 +198,8 @@ class Search:
         """Take every way: its leaf, or None where it came to nothing new."""
         while self._open:
             _, _, way = heapq.heappop(self._open)
+            if not self._is_worth(way.mark.state, way.mark.region):
+                continue
             try:
                 leaf = self._follow(way)
             except Known:
@@ -201,47 +218,56 @@ class Search:
 
     def _follow(self, way: Open) -> Leaf | None:
         """Take a way to its end, noting the others on it."""
-        path, departures = self.path, way.departures
-        path.follow(way.region.copy(), 0 if way.run is None else way.run.world.now, way.script)
-        path.asleep = way.asleep
-        run, more = way.run, True
-        mark = Mark(way.run, way.region, way.before, way.asleep)
-        if run is None:
-            run = self._begin()
-            self._note(mark, departures)
-        else:
-            run = run.copy()
-            more = self._step(run, mark, departures)
-        forked = False  # at this instant: two orders are one state at the earliest when both have gone on
-        while more:
-            forked = forked or bool(path.made)
-            if path.made and path.region.is_empty:
-                return None
-            ready = len(_clock(run).ready)
-            if forked and (not ready or ready > TIED) and not path.follows and not self._goes_on(run):
-                return None
-            forked = forked and ready > 0
-            mark.since += tuple(path.made)
-            if _clock(run).may_fork(run.ends_at()):
-                mark = Mark(run.copy(), path.region.copy(), (*mark.before, *mark.since), path.asleep)
-            path.step()
-            more = self._step(run, mark, departures)
-        return None if path.region.is_empty else self._ended(run)
+        path, mark = self.path, way.mark
+        path.follow(mark.region.copy(), 0 if mark.run is None else mark.run.world.now, way.script)
+        path.asleep, self._state = mark.asleep, mark.state
 
-    def _step(self, run: Run, mark: Mark, departures: int) -> bool:
-        """Take the path a step further, and note the other ways that there were; whether it goes on."""
-        self.path.world = run.world
+        def note() -> None:
+            for script in path.open:
+                self._add(Open(mark, script, way.departures + 1))
+
+        def forking() -> None:
+            nonlocal mark
+            if self._moved:
+                note()
+                mark = Mark(run.copy(), path.region.copy(), (*mark.before, *path.made), path.asleep, self._state)
+                path.mark()
+
         try:
-            return run.step()
+            run = self._begin() if mark.run is None else mark.run.copy()
+            path.world, path.forking, self._moved = run.world, forking, mark.run is None
+            ends = self._comes_to_its_end(run)
         finally:
-            self._note(mark, departures)
+            path.forking = None
+            note()
+        return self._ended(run) if ends and not path.region.is_empty else None
+
+    def _comes_to_its_end(self, run: Run) -> bool:
+        """Take the path step by step, as long as it leads to what no other one does."""
+        path, world = self.path, run.world
+        forks, done = 0, len(world.done)
+        may_meet = False  # at this instant: two orders are one state at the earliest when both have gone on
+        while run.step():
+            self._moved = True
+            hold(self.hopes, world)
+            if path.forks > forks:
+                forks, may_meet = path.forks, True
+                if path.region.is_empty or not self._is_worth(self._state, path.region):
+                    return False
+            if self._only is not None and len(world.done) > done:  # where little is open, forks are far between
+                done, may_meet = len(world.done), len(world.done) + FEW_STEPS < len(world.steps) or may_meet
+            ready = len(world.clock.ready)
+            if may_meet and (not ready or ready > TIED) and not path.follows and not self._goes_on(run):
+                return False
+            may_meet = may_meet and ready > 0
+        return True
 
     def _ended(self, run: Run) -> Leaf | None:
         """The path has come to its end."""
         history, missed = run.finish(), run.missed
         if Reduction.SYMMETRY in self.reductions and not self.scenario.choices.keys() >= set(missed):
             return None  # a fault that comes after the end is none, and that run is there
-        return Leaf(self.path.region, history, missed=missed)
+        return Leaf(self.path.region, history, missed=missed, monitor=monitor_of(run.world))
 
     def _begin(self) -> Run:
         choices = OpenChoices(
@@ -251,35 +277,28 @@ class Search:
             reduced=Reduction.TIES in self.reductions,
             only=self._only,
         )
-        return Run(
+        run = Run(
             self.scenario, policy=self.policy, until=self.until, source=choices, ground=self._ground, ledger=Monitor
         )
+        if Hope.ALIVE in self.hopes:
+            stop_all_polls(run.world)
+        return run
 
     def _goes_on(self, run: Run) -> bool:
         """Whether the path, which has just forked, leads to what no other one does."""
         if Reduction.STATES not in self.reductions:
             return True
-        found = self.fingerprints.of(run, self.path.region)
-        departures = self.path.region.departures
-        if self.worth is not None and not self.worth(found.key, departures):
-            return False
-        return self.fingerprints.is_new(found, departures)
+        region = self.path.region
+        self._state = self.fingerprints.of(run, region)
+        return self._is_worth(self._state, region) and self.fingerprints.is_new(self._state, region.departures)
 
-    def _note(self, mark: Mark, departures: int) -> None:
-        for script in self.path.open:
-            forks = (*mark.since, *script)
-            self._add(Open(mark.run, mark.region, mark.before, forks, departures + 1, mark.asleep))
+    def _is_worth(self, state: Fingerprint | None, region: Region) -> bool:
+        return self.worth is None or self.worth(state, region.departures)
 
     def _ground(self, plan: ClusterPlan, registries: dict[str, KeyTree]) -> SimulatedGround:
         ground = SimulatedGround(plan, registries)
         ground.clock = Clock(self.path)
         return ground
-
-
-def _clock(run: Run) -> Clock:
-    clock = run.world.clock
-    assert isinstance(clock, Clock), f"an explored run has {clock!r}"
-    return clock
 
 
 @contextmanager

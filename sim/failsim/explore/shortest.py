@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from failsim.explore.joined import Aspect, aspects
 from failsim.explore.outcome import Outcome, outcome
 from failsim.explore.schedules import FAILURES, FEW, Runs, Work
 from failsim.explore.search import Leaf
@@ -18,10 +19,14 @@ def shortest(work: Work, runs: Runs, tally: Tally, *, in_haste: bool = False) ->
     departs least may be one of them. `in_haste`: only departures that the schedule itself does not need are taken out.
     """
     found, fewer = {}, _Fewer(work)
-    for come_to, each in tally.found.items():
-        witness = _without_idle(runs, come_to, each.witness)
-        if not in_haste:
-            witness = _shorter(fewer, come_to, witness, each.least)
+    plain: set[Aspect] = set()  # shown with one departure or none: nothing else that comes to it is shorter
+    for come_to, each in sorted(tally.found.items(), key=lambda each: each[1].witness.rank):
+        witness, shows = each.witness, {*aspects(come_to), *((line,) for line in come_to.failures)}
+        if not plain >= shows and (tally.hasty or in_haste or witness.departures > each.least):
+            witness = _without_idle(runs, come_to, witness)
+            witness = witness if in_haste else _shorter(fewer, come_to, witness, each.least)
+        if witness.departures <= 1:
+            plain |= shows
         found[come_to] = Found(each.schedules, witness, each.least)
     return found
 
@@ -33,10 +38,9 @@ def _without_idle(runs: Runs, come_to: Outcome, witness: Witness) -> Witness:
     runs.told(witness)
     for name in reversed(witness.choices):
         fewer = {other: option for other, option in witness.choices.items() if other != name}
-        schedule = runs.made(fewer)
-        told = runs.told(schedule)
+        told = runs.made(fewer)
         if outcome(Verdict(told.history, monitor=told.monitor)) == come_to:
-            witness = schedule
+            witness = Witness.of(fewer, told.history)
     return witness
 
 

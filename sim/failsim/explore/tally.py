@@ -5,35 +5,32 @@ Holds:    a schedule that is shown is the shortest of those that were counted, a
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 
 from failsim.explore.joined import Aspect, aspects
-from failsim.explore.outcome import Outcome, outcome
+from failsim.explore.outcome import Outcome
 from failsim.explore.region import things
 from failsim.explore.search import Leaf
 from failsim.history.events import AnyEvent, PassedOver
-from failsim.history.lines import digest
-from failsim.judge.verdict import Verdict
 from msgspec import Struct
 
 
 class Witness(Struct, frozen=True):
-    """One schedule: the choices that repeat it, and the digest of its history; none where failsim failed at it."""
+    """One schedule: the choices that repeat it, and its history; none where failsim failed at it."""
 
     departures: int
-    events: int
     choices: dict[str, int]
-    history: str
+    history: tuple[AnyEvent, ...]
 
     @staticmethod
-    def of(choices: dict[str, int], history: Sequence[AnyEvent]) -> Witness:
+    def of(choices: dict[str, int], history: tuple[AnyEvent, ...]) -> Witness:
         """The schedule of these choices, which has this history."""
-        return Witness(things(choices), len(history), choices, digest(history))
+        return Witness(things(choices), choices, history)
 
     @property
     def rank(self) -> tuple[int, int, list[tuple[str, int]]]:
         """The shortest first: few departures from the quiet run, then few events; and of equals always the same."""
-        return self.departures, self.events, sorted(self.choices.items())
+        return self.departures, len(self.history), sorted(self.choices.items())
 
 
 class Found(Struct):
@@ -48,12 +45,13 @@ class Tally(Struct):
     """What the schedules so far came to.
 
     `not_run`: lines of scripts that were passed over in any of them, in words. `shortest`: the fewest departures to
-    each aspect of an outcome.
+    each aspect of an outcome. `hasty`: ways were left out that lead to nothing new, but may be shorter.
     """
 
     found: dict[Outcome, Found] = {}
     not_run: dict[str, None] = {}
     shortest: dict[Aspect, int] = {}
+    hasty: bool = False
 
     @property
     def schedules(self) -> int:
@@ -61,24 +59,19 @@ class Tally(Struct):
 
     def add(self, leaf: Leaf) -> None:
         """Count one more schedule."""
-        times, least = leaf.region.roundest(), leaf.region.departures
-        history, choices = leaf.history(times), leaf.choices(times)
-        self.not_run |= dict.fromkeys(not_run(history))
-        if leaf.broken:
-            come_to = Outcome(failures=(f"failsim broke a rule of its own, please report it: {leaf.broken}",))
-        else:
-            come_to = outcome(Verdict(history))
+        self.not_run |= dict.fromkeys(not_run(leaf.events))
+        come_to, least = leaf.outcome(), leaf.region.departures
         known = self.found.get(come_to)
-        if known is not None and (things(choices), len(history)) > known.witness.rank[:2]:
-            known.schedules += 1
-            known.least = min(known.least, least)
-            return
-        schedule = Witness(things(choices), 0, choices, "") if leaf.broken else Witness.of(choices, history)
-        self.count(come_to, Found(1, schedule, least))
+        if known is not None and (least, len(leaf.events)) > known.witness.rank[:2]:
+            self.count(come_to, Found(1, known.witness, least))
+        else:
+            times = leaf.region.roundest()
+            self.count(come_to, Found(1, Witness.of(leaf.choices(times), leaf.history(times)), least))
 
     def merge(self, other: Tally) -> None:
         """Count the schedules of another part of the search as well."""
         self.not_run |= other.not_run
+        self.hasty |= other.hasty
         for come_to, found in other.found.items():
             self.count(come_to, found)
 

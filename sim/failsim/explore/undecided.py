@@ -21,6 +21,9 @@ if TYPE_CHECKING:
 Terms = dict[int, int]
 """How often each undecided time is in the sum: an instant as its variable i, the drawn length that ends there as -i."""
 
+Instant = tuple[int, int]
+"""A variable of a zone, and what comes on top."""
+
 
 class NotExact(Exception):  # noqa: N818 - what is wrong is the answer: it is not exact
     """The run asks something of an undecided time that no difference constraint says; why, for the user."""
@@ -38,7 +41,10 @@ class Moment:
 
     def resolved(self, region: Region | None = None) -> tuple[Terms, int]:
         """The sum of instants alone: each length is how far two of them are apart."""
-        if all(symbol > 0 for symbol in self.terms):
+        for symbol in self.terms:
+            if symbol < 0:
+                break
+        else:
             return self.terms, self.constant
         drawn = (region or self.path.region).drawn
         terms: Terms = {}
@@ -52,7 +58,7 @@ class Moment:
                     _add(terms, start, -times)
         return terms, constant
 
-    def instant(self) -> tuple[int, int]:
+    def instant(self) -> Instant:
         """An instant, as its variable and what comes on top."""
         terms, constant = self.resolved()
         if not terms:
@@ -150,13 +156,9 @@ class Moment:
         return f"Moment({self.terms}, {self.constant})"
 
 
-def at_most(one: int | Moment, other: int | Moment, more: int = 0) -> tuple[int, int, int]:
-    """The constraint that one time is the other's, and so much more, at the latest."""
-    apart = one - other
-    if isinstance(apart, int):
-        return 0, 0, more - apart
-    i, j, constant = apart.difference()
-    return i, j, more - constant
+def instant(time: int | Moment) -> Instant:
+    """A time as a variable and what comes on top."""
+    return (0, time) if isinstance(time, int) else time.instant()
 
 
 def _less(path: Path, apart: int | Moment) -> bool:
@@ -164,6 +166,9 @@ def _less(path: Path, apart: int | Moment) -> bool:
     if isinstance(apart, int):
         return apart < 0
     i, j, constant = apart.difference()
+    zone = path.region.zone
+    if zone.bound(i, j) + constant < 0 or constant >= zone.bound(j, i):
+        return constant < zone.bound(j, i)
     return path.decide((((i, j, -constant - 1),), ((j, i, constant),))) == 0
 
 

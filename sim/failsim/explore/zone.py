@@ -14,13 +14,20 @@ Units:    microseconds.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
 
 FAR = 1 << 60
 """No bound: longer than any run."""
 
+NEAR = FAR // 2
+"""Every bound that is one lies below this."""
+
 
 class Zone:
-    """The solutions of a set of difference constraints, never none. `rows[i][j]`: the largest `x[i] - x[j]`."""
+    """The solutions of a set of difference constraints, never none. `rows[i][j]`: the largest `x[i] - x[j]`.
+
+    Copies share their rows: one is replaced, never changed.
+    """
 
     __slots__ = ("rows",)
 
@@ -29,7 +36,7 @@ class Zone:
 
     def copy(self) -> Zone:
         other = Zone.__new__(Zone)
-        other.rows = [list(row) for row in self.rows]
+        other.rows = self.rows.copy()
         return other
 
     @property
@@ -39,8 +46,7 @@ class Zone:
 
     def add(self) -> int:
         """One more variable, of which nothing is known; its number."""
-        for row in self.rows:
-            row.append(FAR)
+        self.rows = [[*row, FAR] for row in self.rows]
         self.rows.append([FAR] * len(self.rows) + [0])
         return len(self.rows) - 1
 
@@ -58,12 +64,15 @@ class Zone:
         if rows[i][j] <= most:
             return
         assert rows[j][i] + most >= 0, f"no solution has x{i} - x{j} <= {most}"
-        after = rows[j]
-        for row in rows:
-            through = row[i] + most
-            if through < row[j]:
-                for k, beyond in enumerate(after):
-                    row[k] = min(row[k], through + beyond)
+        own = rows[i]
+        closer = [(k, most + beyond) for k, beyond in enumerate(rows[j]) if beyond < NEAR and most + beyond < own[k]]
+        for number, row in enumerate(rows):
+            before = row[i]
+            if before < NEAR and before + most < row[j]:
+                row = rows[number] = row.copy()
+                for k, beyond in closer:
+                    if before + beyond < row[k]:  # noqa: PLR1730 - a call of min takes longer than all the rest
+                        row[k] = before + beyond
 
     def fix(self, i: int, j: int, apart: int) -> None:
         """Keep the solutions with `x[i] - x[j] == apart`, of which there is one."""
@@ -72,20 +81,17 @@ class Zone:
 
     def free(self, i: int) -> None:
         """Forget all that is known of a variable."""
-        for j, row in enumerate(self.rows):
-            if j != i:
-                row[i] = FAR
-                self.rows[i][j] = FAR
+        self.rows = [[*row[:i], FAR, *row[i + 1 :]] for row in self.rows]
+        self.rows[i] = _unbound(self.size)[i]
 
     def loosened(self, times: Sequence[tuple[int, int]], bounds: Sequence[int]) -> Zone:
         """A zone that knows only the largest differences of these times: each is a variable, and what comes on top."""
         places = {variable: place for place, (variable, _) in enumerate(times)}
         other = Zone.__new__(Zone)
-        other.rows = [[FAR] * self.size for _ in self.rows]
-        for variable, row in enumerate(other.rows):
-            row[variable] = 0
+        other.rows = list(_unbound(self.size))
         for i, place in places.items():
-            row, first, later = other.rows[i], place * len(times), times[place][1]
+            row = other.rows[i] = other.rows[i].copy()
+            first, later = place * len(times), times[place][1]
             for j, other_place in places.items():
                 row[j] = bounds[first + other_place] - later + times[other_place][1]
         return other
@@ -94,7 +100,7 @@ class Zone:
         """Whether all that is known of a variable is how far it is from this other one."""
         rows = self.rows
         return all(
-            rows[i][k] == rows[i][j] + rows[j][k] and rows[k][i] == rows[k][j] + rows[j][i]
+            rows[i][k] >= min(NEAR, rows[i][j] + rows[j][k]) and rows[k][i] >= min(NEAR, rows[k][j] + rows[j][i])
             for k in range(len(rows))
             if k not in (i, j)
         )
@@ -110,3 +116,9 @@ class Zone:
     def lowest(self) -> list[int]:
         """A solution: the lowest value of each variable."""
         return [-each for each in self.rows[0]]
+
+
+@lru_cache(maxsize=64)
+def _unbound(size: int) -> tuple[list[int], ...]:
+    """The rows of so many variables of which nothing is known."""
+    return tuple([0 if i == j else FAR for j in range(size)] for i in range(size))

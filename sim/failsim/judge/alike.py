@@ -11,6 +11,7 @@ Left out:  times, ids of events and writes, versions of images, and what nothing
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from itertools import chain
 
 import msgspec
 from failsim.history import events
@@ -29,11 +30,12 @@ class Ahead(msgspec.Struct, frozen=True):
     """What may still happen; whoever can rule some of it out gets coarser keys.
 
     `checkpoints`: a checkpoint may be added for a resource and a key that never had one. `steps`: those that may still
-    write, by number (from 1); None: any.
+    write, by number (from 1); None: any. `safe`: the nodes that will not lose power.
     """
 
     checkpoints: bool = True
     steps: frozenset[int] | None = None
+    safe: frozenset[str] = frozenset()
 
 
 ANYTHING = Ahead()
@@ -42,16 +44,19 @@ ANYTHING = Ahead()
 def key(monitor: Monitor, ahead: Ahead = ANYTHING) -> object:
     """All that the verdict will ever be asked of, but for what the events to come say themselves."""
     names = {write: course.name for write, course in monitor.courses.items()}
-    courses = sorted((course.name, _made(course), _came(monitor, course, ahead)) for course in monitor.courses.values())
-    return tuple(courses), _cluster(monitor), _stands(monitor, names), _amiss(monitor, names, ahead)
+    courses = sorted(
+        [(each.name, _made(monitor, each), _came(monitor, each, ahead)) for each in monitor.courses.values()]
+    )
+    return tuple(courses), _cluster(monitor), _stands(monitor, names, ahead), _amiss(monitor, names, ahead)
 
 
 # --- the writes ---------------------------------------------------------------------------------------------------
 
 
-def _made(course: Course) -> object:
+def _made(monitor: Monitor, course: Course) -> object:
     event = course.event
-    return event.node, cell(event.key, event.value), event.change, event.data, event.rejected
+    label = monitor.commands[event.command].label
+    return label, event.node, cell(event.key, event.value), event.change, event.data, event.rejected
 
 
 def _came(monitor: Monitor, course: Course, ahead: Ahead) -> object:
@@ -67,14 +72,15 @@ def _came(monitor: Monitor, course: Course, ahead: Ahead) -> object:
     places = frozenset((name, path.folded) for name, path in covering)
     if course.replaced is not None:
         return "replaced", places
-    if ahead.checkpoints:
+    if ahead.checkpoints or any(each.left is not None for each in monitor.listed.values()):  # it may come back
         around: object = frozenset((name, _near(course, name)) for name in course.around)
     elif not covering:
         return places
-    elif course.explained:
+    elif course.explained and course.unrestored is None:
         return places, cause_of(monitor, course, deciding(course, covering))
     else:
-        around = _near(course, deciding(course, covering))
+        resource = deciding(course, covering)
+        around = resource, _near(course, resource)
     held = frozenset(place for place, writes in monitor.held.items() if event.write in writes)
     unrestored = None if course.unrestored is None else (course.unrestored.resource, course.unrestored.key)
     here = unrestored is not None and monitor.unrestored.get(unrestored) is course.unrestored
@@ -133,21 +139,25 @@ def _cluster(monitor: Monitor) -> object:
     )
 
 
-def _stands(monitor: Monitor, names: Names) -> object:
+def _stands(monitor: Monitor, names: Names, ahead: Ahead) -> object:
     """What stands where. Of the saves under way, those of one checkpoint keep their order."""
 
     def place(found: Place | Image | None) -> object:
         if found is None:
             return None
-        standing = frozenset((at, frozenset(names[write] for write in ids)) for at, ids in found.standing.items())
-        return found.tree.digest, standing, found.assumed
+        if not found.standing:
+            return found.tree.digest, found.assumed
+        # A write stands in its own cell, and in no other.
+        standing = frozenset(map(names.__getitem__, chain.from_iterable(found.standing.values())))
+        return found.tree.digest, found.assumed, standing
 
     under_way: dict[object, tuple[object, ...]] = {}
     for save in sorted(monitor.saving):
         where = monitor.saving_of[save]
         under_way[where] = (*under_way.get(where, ()), place(monitor.saving[save]))
     return (
-        *(tuple(map(place, each.values())) for each in (monitor.nodes, monitor.flushed, monitor.copies)),
+        *(tuple(map(place, each.values())) for each in (monitor.nodes, monitor.copies)),
+        tuple([place(each) for node, each in monitor.flushed.items() if node not in ahead.safe]),
         place(monitor.quorum),
         *(
             frozenset((where, place(image)) for where, image in images.items())
