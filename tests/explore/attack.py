@@ -39,6 +39,9 @@ SCHEDULES = 400
 
 NODES = ("A", "B", "C")
 
+ODD = 1_000_000
+"""From this seed on scenarios also have what belies the hopes of a search: scripts, new checkpoints, `net stop`."""
+
 
 def made(seed: int) -> dict[str, Any]:
     """A random scenario, as a document."""
@@ -69,7 +72,33 @@ def made(seed: int) -> dict[str, Any]:
     else:
         steps = [_step(draw, number, nodes, groups, keys) for number in range(draw.randint(2, 5))]
     found = {"scenario": f"attack {seed}", "cluster": cluster, "registry": {"all": registry}, "steps": steps}
-    return found | ({"may": [_fault(draw, nodes, groups)]} if draw.random() < 0.9 else {})
+    found |= {"may": [_fault(draw, nodes, groups)]} if draw.random() < 0.9 else {}
+    return found if seed < ODD else _odd(draw, found)
+
+
+def _odd(draw: random.Random, found: dict[str, Any]) -> dict[str, Any]:
+    """The scenario with two rarer steps, and perhaps something else that may happen."""
+    nodes, groups, steps = found["cluster"]["nodes"], found["cluster"]["groups"], found["steps"]
+    for number in range(2):
+        group, node, key = (draw.choice(list(each)) for each in (groups, nodes, found["registry"]["all"]))
+        resource, below = draw.choice(list(groups[group]["resources"])), key.removeprefix("HKLM\\")
+        write = f"reg add {key} /v V /t REG_DWORD /d {number + 7} /f"
+        typed = [
+            f"cluster resource {resource} /addcheckpoints:{below}",
+            f"cluster resource {resource} /removecheckpoints:{below}",
+            f"net stop {resource}",
+            f"cluster group {group} /move",
+        ]
+        asks = f"if ((Get-ClusterResource {resource}).State -eq 'Online')"
+        one, other = draw.choices([*typed, write, write], k=2)
+        faults = [{"fault": "crash", "node": node, "for": "20s"}, {"fault": "disk-loss", "node": node}]
+        script = {"on": node, "script": f"{asks} {{\n{one}\n}} else {{\n{other}\n}}\n{write}"}
+        act = draw.choice([*({"on": node, "do": each} for each in typed), *faults, script, script, script])
+        at = draw.choice(("+1s", "+5s", "+30s", {"between": ["+1s", "+8s"]}))
+        steps.insert(draw.randint(1, len(steps)), {"at": at, **act})
+    if draw.random() < 0.4:
+        found["may"] = [draw.choice([*faults, {"fault": "hang", "resource": resource}, {"do": typed[-1]}])]
+    return found
 
 
 def _step(
@@ -148,8 +177,8 @@ def contradiction(found: Scenario, checked: Check, runs: int, seed: int) -> str 
 def _unknown(checked: Check, verdict: Verdict) -> str | None:
     come_to = outcome(verdict)
     for label, fates, causes in come_to.writes:
-        known = checked.writes[label]
-        if "+".join(fates) not in known.fates:
+        known = checked.writes.get(label)
+        if known is None or "+".join(fates) not in known.fates:
             return f"{label} can be {'+'.join(fates)}"
         for cause in causes:
             if cause not in known.causes:

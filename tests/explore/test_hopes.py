@@ -1,0 +1,92 @@
+"""What a check leaves out of its states is back as soon as one schedule needs it, however rare that one is."""
+
+from __future__ import annotations
+
+from unittest.mock import patch
+
+import failsim
+import pytest
+from failsim.explore import schedules, search
+from failsim.explore.check import check
+from failsim.explore.search import HISTORIES
+
+from tests.explore.attack import ODD, attack
+from tests.explore.growth import answers
+
+CLUSTER = r"""
+scenario: A rare turn
+cluster:
+  nodes: [A, B]
+  groups: {G: {preferred_owners: [A], resources: {R: {checkpoints: ['SOFTWARE\X']}}}}
+registry: {all: {HKLM\SOFTWARE\X: {V: 1}, HKLM\SOFTWARE\Y: {V: 1}}}
+until: 3min
+steps:
+"""
+
+KILLED_IF_LATE = r"""
+  - {at: 20s, on: A, do: 'reg add HKLM\SOFTWARE\Y /v V /t REG_DWORD /d 2 /f'}
+  - at: {between: [10s, 30s]}
+    on: A
+    script: if ((Get-ItemProperty HKLM:\SOFTWARE\Y).V -eq 2) { net stop R }
+  - {at: 30100ms, on: A, do: 'reg add HKLM\SOFTWARE\X /v V /t REG_DWORD /d 2 /f', as: edit}
+"""
+
+LISTED_LATER = r"""
+  - {at: {between: [10s, 25s]}, on: A, do: 'reg add HKLM\SOFTWARE\Y /v V /t REG_DWORD /d 2 /f', as: edit}
+  - {at: 20s, do: cluster resource R /offline}
+  - {at: 30s, do: cluster resource R /online}
+  - {at: 40s, fault: stop-service, node: A}
+  - {at: {between: [60s, 80s]}, do: cluster group}
+  - {at: 70s, do: cluster group}
+  - {at: 90s, do: 'cluster resource R /addcheckpoints:SOFTWARE\Y'}
+"""
+
+TWO_LINES_ALIKE = r"""
+  - {at: 20s, on: A, do: 'reg add HKLM\SOFTWARE\Y /v V /t REG_DWORD /d 2 /f'}
+  - at: {between: [10s, 30s]}
+    on: A
+    script: |
+      if ((Get-ItemProperty HKLM:\SOFTWARE\Y).V -eq 2) {
+        reg add \\B\HKLM\SOFTWARE\X /v V /t REG_DWORD /d 2 /f
+      } else {
+        reg add \\B\HKLM\SOFTWARE\X /v V /t REG_DWORD /d 2 /f
+      }
+      reg query HKLM\SOFTWARE\X
+  - {at: {between: [60s, 80s]}, do: cluster group}
+  - {at: 70s, do: cluster group}
+"""
+
+FLUSHED_OR_NOT = r"""
+  - {at: {between: [10s, 30s]}, on: B, do: 'reg add HKLM\SOFTWARE\X /v V /t REG_DWORD /d 2 /f', as: edit}
+  - {at: 31s, fault: crash, node: B}
+"""
+
+
+@pytest.mark.parametrize("many", [1, schedules.MANY], ids=["joined", "by states"])
+@pytest.mark.parametrize("steps", [KILLED_IF_LATE, LISTED_LATER, TWO_LINES_ALIKE, FLUSHED_OR_NOT], ids=range(4))
+def test_states_say_what_histories_say(steps, many) -> None:
+    scenario = failsim.loads(CLUSTER + steps)
+    with patch.object(schedules, "MANY", many):
+        new, old = check(scenario), check(scenario, reductions=HISTORIES)
+    assert (new.left, old.left, new.failures) == ((), (), ())
+    assert answers(new) == answers(old)
+
+
+@pytest.mark.parametrize(
+    ("steps", "cause"), [(KILLED_IF_LATE, "pending-edit"), (LISTED_LATER, "checkpoint-rolled-back")], ids=range(2)
+)
+def test_a_hope_that_nobody_holds_against_the_runs_is_a_false_proof(steps, cause) -> None:
+    scenario = failsim.loads(CLUSTER + steps)
+    with patch.object(search, "hold"):
+        assert cause not in check(scenario).writes["edit"].causes
+    assert cause in check(scenario).writes["edit"].causes
+
+
+def test_a_search_that_begins_anew_tells_no_news_twice() -> None:
+    news = []
+    check(failsim.loads(CLUSTER + KILLED_IF_LATE), news=news.append)
+    assert len(news) == len(set(news)) > 1
+
+
+def test_no_run_of_an_odd_scenario_shows_what_the_check_does_not() -> None:
+    assert [contradicted for *_, contradicted in attack(3, 60, ODD)] == [None] * 3
