@@ -346,3 +346,37 @@ def test_a_token_that_holds_a_whole_cluster_does_not_fill_the_terminal(terminal:
     replay(Console(file=out, force_terminal=terminal, no_color=True), token)
     assert (token in out.getvalue()) is not terminal
     assert ("2,004 characters" in out.getvalue()) is terminal
+
+
+THANKS = "Thanks a lot, and have a nice weekend."
+
+
+@pytest.fixture
+def ticket(tmp_path: Path) -> str:
+    file = tmp_path / "ticket.txt"
+    file.write_text(f"New port\n\n1. reg add {SPOOLER} /v Port /t REG_DWORD /d 8080 /f\n\n{THANKS}\n", encoding="utf-8")
+    return str(file)
+
+
+@pytest.mark.parametrize("more", [(), ("--check",)])
+def test_what_was_taken_for_talk_stands_with_the_verdict(capsys, ticket, tmp_path, more):
+    page = tmp_path / "ticket.html"
+    status, out, _ = called(capsys, ticket, *ONLINE, *more, "--page", str(page))
+    assert status == 0
+    assert f"  line 1: New port\n  line 5: {THANKS}\n" in out.partition("Taken for talk")[2]
+    assert re.search(rf"{THANKS}.*>talk<(?s:.*)read lines 1, 5\.", page.read_text(encoding="utf-8"))
+    document = json.loads(called(capsys, ticket, *ONLINE, *more, "--json")[1])
+    assert document["taken_for_talk"] == [{"line": 1, "text": "New port"}, {"line": 5, "text": THANKS}]
+
+
+@pytest.mark.parametrize("more", [("--fix",), ("--fix", "--check"), ("--format", "lines"), ("--format", "sarif")])
+def test_talk_is_a_note_where_standard_output_is_for_something_else(capsys, ticket, more):
+    status, out, err = called(capsys, ticket, *ONLINE, *more)
+    assert (status, "for talk" in out) == (0, False)
+    assert f"{ticket}:5:1: note: taken for talk: {THANKS}\n" in err
+
+
+def test_commands_alone_have_no_talk(capsys, change):
+    for file in (SAFE, change):
+        assert "for talk" not in called(capsys, file, *ONLINE)[1]
+        assert "taken_for_talk" not in json.loads(called(capsys, file, *ONLINE, "--json")[1])

@@ -28,11 +28,12 @@ from failsim.report.check import show_check, show_disturbed
 from failsim.report.findings import NOT_RUN, WARNING, as_lines, as_sarif, findings
 from failsim.report.page.procedure import procedure_page
 from failsim.report.runbook import show_runbook
+from failsim.report.talk import show_talk, talk_as_json, talk_as_lines
 from failsim.report.terminal import console
 from failsim.scenario.document import ScenarioError, read_bytes
 from failsim.scenario.model import Scenario
 from failsim.scenario.runbook import RUNBOOK_FILE
-from failsim.scenario.scripted import is_script
+from failsim.scenario.scripted import is_script, taken_for_talk
 from failsim.scenario.typed import text_of
 
 PACE, PACES = "30s", "5s-10min"
@@ -148,6 +149,7 @@ def runbook(
         return _tell(file, found, result, meanwhile, as_json=as_json)
     verdict = api.run(found, seed=seed, policy=policy)
     verdict.file = file
+    talk = taken_for_talk(found)
     if page is not None:
         given = _given(file, text)
         better = None
@@ -155,19 +157,21 @@ def runbook(
             with runs_of(under):
                 made, then = corrected(given, lambda other: api.runbook(file, under, text=other, on=on, pace=pace))
             better = made if status([then]) == 0 else None
-        shown = procedure_page(verdict, given, better, _rests_on(under, pace, file, result))
+        shown = procedure_page(verdict, given, better, _rests_on(under, pace, file, result), talk)
         write(page, shown.encode("utf-8", "surrogatepass"))
     if result is not None:
         return _tell(file, found, result, meanwhile, as_json=as_json)
+    for line in talk_as_lines(talk, file) if form is not None else ():
+        note(line)  # no finding: a CI may fail on any
     if form == "lines":
         for line in as_lines(verdict):
             click.echo(line)
     elif form == "sarif":
         click.echo(json.dumps(as_sarif(verdict), indent=2))
     elif as_json:
-        print_json([verdict.to_json()])
+        print_json([{**verdict.to_json(), **talk_as_json(talk)}])
     else:
-        show_runbook(verdict, console())
+        show_runbook(verdict, console(), talk)
     return status([verdict])
 
 
@@ -229,7 +233,7 @@ def _fix(
         verdict = api.run(rehearse(made))  # whose lines are those of the text as it is printed
     click.echo(made.replace("\n", "\r\n") if "\r\n" in given else made, nl=not made.endswith("\n"))
     verdict.file = file
-    for line in (*as_lines(verdict), *told):
+    for line in (*talk_as_lines(taken_for_talk(rehearse(made)), file), *as_lines(verdict), *told):
         note(line)
     keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values()) if made != given else ()
     for other in dict.fromkeys(of_another_cluster(verdict.begin, key) for key in keys):
@@ -258,7 +262,8 @@ def _write(name: str, scenario: Scenario) -> None:
 
 def _tell(name: str, scenario: Scenario, result: Check, meanwhile: dict[str, Check], *, as_json: bool) -> int:
     """Show what all schedules come to, and those in which something disturbs the change."""
-    document = {**result.to_json(), "file": name}
+    talk = taken_for_talk(scenario)
+    document = {**result.to_json(), "file": name, **talk_as_json(talk)}
     others = {what: other.to_json() for what, other in meanwhile.items()}
     if as_json:
         print_json([{**document, **({"disturbed": others} if others else {})}])
@@ -268,6 +273,7 @@ def _tell(name: str, scenario: Scenario, result: Check, meanwhile: dict[str, Che
         show_check(document, lambda token: api.replay(token, scenario), console())  # its title tells the pace
         if others:
             show_disturbed(others, console())
+        show_talk(talk, console())
     results = [result, *meanwhile.values()]
     if results[-1].interrupted:
         return interrupted(name, results[-1])

@@ -8,6 +8,7 @@ from failsim.history.events import CHANGED_NOTHING, NO_COMMAND, Command
 from failsim.history.verdict import Fate
 from failsim.judge.advice import GONE
 from failsim.judge.verdict import Verdict, WriteGroup
+from failsim.report.talk import NO_TALK, Talk, show_talk
 from failsim.report.terminal import say, signs, tell
 from rich.console import Console
 
@@ -18,9 +19,10 @@ SETTLED = (
 """What settles a sentence that was not understood."""
 
 
-def show_runbook(verdict: Verdict, out: Console) -> None:
+def show_runbook(verdict: Verdict, out: Console, talk: Talk = NO_TALK) -> None:
     """The run of a runbook, each write labelled with its line."""
     tell(verdict, out)
+    show_talk(talk, out)
     sign = signs(out)
     for label in verdict.writes.labels:
         group: WriteGroup = verdict.writes[label]

@@ -74,6 +74,16 @@ def procedure(data: bytes, file: str, cluster: Scenario, *, on: str | None, pace
     return Scripted(data, file, cluster, needed, on=on, pace=typed)
 
 
+def taken_for_talk(scenario: Scenario) -> dict[int, str]:
+    """The sentences of a procedure that are taken to change nothing, by their lines."""
+    script = scenario.steps[0].act
+    if not isinstance(script, Script) or script.shell != "prose":
+        return {}
+    from failsim.scenario.prose.reading import talk_in  # noqa: PLC0415 - only where a text is read
+
+    return talk_in(script.text, names_of(scenario.cluster), scenario.machines[script.node])
+
+
 class Scripted:
     """What a script does on a cluster; the steps and expectations of that cluster's scenario are not taken."""
 

@@ -14,19 +14,22 @@ from failsim.history.verdict import Fate
 from failsim.judge.verdict import Verdict
 from failsim.report.page import document
 from failsim.report.page.legible import legible
+from failsim.report.talk import NO_TALK, TAKEN, Talk
 
 _LINE = re.compile(r"line (\d+)")
 _GOOD = (Fate.KEPT, Fate.SUPERSEDED)
 
 
-def procedure_page(verdict: Verdict, text: str, corrected: str | None, rests_on: Iterable[str]) -> str:
+def procedure_page(
+    verdict: Verdict, text: str, corrected: str | None, rests_on: Iterable[str], talk: Talk = NO_TALK
+) -> str:
     """`corrected`: the text that loses nothing, where this one does; `rests_on`: what was assumed and explored."""
     lines = text.splitlines()
     told = _told(verdict)
     parts = [
         '<section class="panel"><div class="panel-head"><h2>Line by line</h2>'
         f'<span class="note">{_text(_summary(verdict))}</span></div>\n'
-        f'<table class="procedure"><tbody>\n{"".join(_rows(lines, told))}</tbody></table></section>\n'
+        f'<table class="procedure"><tbody>\n{"".join(_rows(lines, told, talk))}</tbody></table></section>\n'
     ]
     if corrected is not None:
         made = "".join(_marked(lines, corrected.splitlines()))
@@ -35,6 +38,9 @@ def procedure_page(verdict: Verdict, text: str, corrected: str | None, rests_on:
             "changes, and all of them survive. Lines that are new or elsewhere are marked.</span></div>\n"
             f"<pre>{made}</pre></section>\n"
         )
+    if talk:
+        where = f"line{'s' * (len(talk) > 1)} {', '.join(map(str, talk))}"
+        rests_on = [*rests_on, f"What was {TAKEN} changes nothing. That is a guess: read {where}."]
     items = "".join(f"<li>{_text(each)}</li>" for each in rests_on)
     parts.append(f'<section class="panel"><h2>What this rests on</h2><ul class="why">{items}</ul></section>\n')
     return document.page(
@@ -62,11 +68,15 @@ def _told(verdict: Verdict) -> dict[int, tuple[str, str]]:
     return {**told, **{each.line: ("not run", each.why) for each in verdict.passed_over if each.line not in told}}
 
 
-def _rows(lines: Sequence[str], told: dict[int, tuple[str, str]]) -> Iterator[str]:
+def _rows(lines: Sequence[str], told: dict[int, tuple[str, str]], talk: Talk) -> Iterator[str]:
     for number, line in enumerate(lines, 1):
         fate, why = told.get(number, ("", ""))
         kind = "" if not fate else " passed" if fate in _GOOD else " failed"
         note = f'<span class="note">{_text(why)}</span>' if why else ""
+        if number in talk and (fate or talk[number] != " ".join(line.split())):
+            note += f'<span class="note">{TAKEN}: {_text(talk[number])}</span>'
+        elif number in talk:
+            fate = "talk"
         yield (
             f'<tr><td class="tally">{number}</td><td><code>{_text(line) or "&nbsp;"}</code>{note}</td>'
             f'<td class="outcome{kind}">{fate}</td></tr>\n'

@@ -13,14 +13,16 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
+from itertools import groupby
 from types import MappingProxyType
+from typing import NamedTuple
 
 from failsim.history.events import NO_COMMAND
 from failsim.registry import EMPTY, KeyTree
 from failsim.scenario.not_here import PROMPT
 from failsim.scenario.prose import terminal
 from failsim.scenario.prose.acting import acted, checkpointed, done, plain, repeated, waited
-from failsim.scenario.prose.attached import FILE
+from failsim.scenario.prose.attached import FILE, attached
 from failsim.scenario.prose.carrying import carried
 from failsim.scenario.prose.claims import claimed, of_node
 from failsim.scenario.prose.clauses import clauses, whole
@@ -174,18 +176,30 @@ def read(
 
     `tree`: HKEY_LOCAL_MACHINE as it stands, whose names a sentence may use. `files`: where those in it began.
     """
-    return list(_read(text, names, tree, tuple(files.items()))) if files or page_of(text).is_prose else None
+    return list(_read(text, names, tree, tuple(files.items())).steps) if files or page_of(text).is_prose else None
+
+
+def talk_in(text: str, names: Names, tree: KeyTree) -> dict[int, str]:
+    """What is neither run nor told of a text with prose, as it is taken for talk: by the line where it begins."""
+    text, _, files = attached(text)
+    lines = groupby(_read(text, names, tree, tuple(files.items())).talk, lambda each: each.line)
+    return {line: " ... ".join(" ".join(each.clause.split()) for each in parts) for line, parts in lines}
+
+
+class _Reading(NamedTuple):
+    steps: list[Instruction | Left]
+    talk: list[Said]
 
 
 @lru_cache(16)
-def _read(text: str, names: Names, tree: KeyTree, files: tuple[tuple[str, int], ...]) -> tuple[Instruction | Left, ...]:
-    return tuple(_Reader(page_of(text), names, tree, dict(files)).found())
+def _read(text: str, names: Names, tree: KeyTree, files: tuple[tuple[str, int], ...]) -> _Reading:
+    return _Reader(page_of(text), names, tree, dict(files)).found()
 
 
 def said(text: str, names: Names) -> Iterator[tuple[str, Commands]]:
     """What a text says besides what it has done, with the commands of which it speaks."""
     reader = _Reader(page_of(text), names, EMPTY, {})
-    list(reader.found())
+    reader.found()
     return ((each.clause, each.commands(reader.every)) for each in reader.out if isinstance(each, Said))
 
 
@@ -204,7 +218,7 @@ class _Reader:
     """`where`: the nodes named last; `editor`: what is done in regedit, and whether somebody is `editing` there.
 
     `not_run`: in which plan for a failure it is, whose section ends before `plan_end`. `pasted`: a terminal was shown;
-    `asked`: on which machine that is; `key`: in which key somebody is there.
+    `asked`: on which machine that is; `key`: in which key somebody is there. `talk`: what is so by its place.
     """
 
     def __init__(self, page: Page, names: Names, tree: KeyTree, files: Mapping[str, int]) -> None:
@@ -216,6 +230,7 @@ class _Reader:
         self.about: tuple[Thing, ...] = ()
         self.role: tuple[Thing, ...] = ()
         self.out: list[Instruction | Left] = []
+        self.talk: list[Said] = []
         self.not_run: str | None = None
         self.plan_end = 0
         self.told = self.placed = self.pasted = self.asked = False
@@ -230,7 +245,7 @@ class _Reader:
         self.replicated = self.key = ""
         self.clock: int | None = None
 
-    def found(self) -> Iterator[Instruction | Left]:
+    def found(self) -> _Reading:
         """All instructions."""
         at = 0
         while at < len(self.page):
@@ -442,6 +457,10 @@ class _Reader:
         """Name a line that is not run."""
         self.out.append(Left(at + 1, self.page.step(at), why, self.given))
 
+    def aside(self, at: int, text: str) -> None:
+        """Take what is talk by where it stands."""
+        self.talk.append(Said(at + 1, self.page.step(at), NO_COMMAND, clause=text))
+
     # --- sentences
 
     def sentence(self, at: int, text: str, *, marked: bool) -> None:
@@ -480,7 +499,9 @@ class _Reader:
         if self.not_run is not None:
             for part in re.split(r"(?<=[.!;])\s+", plain)[1:]:
                 self.doubt(at, part, "")
-        if self.not_run is not None or self.told:
+            return
+        if self.told:
+            self.aside(at, plain)
             return
         codes = [code.strip() for code in CODE.findall(text) if begins(code)] or spoken(plain)
         headline, before = self.is_headline(at, plain), self.where
@@ -488,6 +509,7 @@ class _Reader:
             for part in re.split(r"(?<=[.!?;])\s+", CODE.sub("", plain)):
                 self.place(part)
         if headline:
+            self.aside(at, plain)
             return
         if not codes and LIKE_A_COMMAND.match(plain):
             self.take(at, plain)
@@ -707,18 +729,22 @@ class _Reader:
                 )
             )
 
-    def settled(self) -> Iterator[Instruction | Left]:
+    def settled(self) -> _Reading:
         """All instructions, and of what was said once for a line what is more than talk."""
         told = {each.line for each in self.out if type(each) is Left}
-        every = self.every
+        every, talk = self.every, list(self.talk)
+        steps: list[Instruction | Left] = []
         for each in self.out:
             if not isinstance(each, Said):
-                yield each
-            elif each.line not in told and not is_talk(each.clause, self.names, each.commands(every)):
+                steps.append(each)
+            elif is_talk(each.clause, self.names, each.commands(every)):
+                talk.append(each)
+            elif each.line not in told:
                 told.add(each.line)
                 said = each.clause.strip()
                 of = "" if each.text.strip(" .") == said.strip(" .") else f"'{said}': "
-                yield Left(each.line, each.text, f"{of}{each.why}", each.given)
+                steps.append(Left(each.line, each.text, f"{of}{each.why}", each.given))
+        return _Reading(steps, sorted(talk, key=lambda each: each.line))
 
     @property
     def every(self) -> str:
