@@ -129,6 +129,8 @@ def run(first: int, count: int) -> int:
                 problem = traceback.format_exc()
             signal.setitimer(signal.ITIMER_VIRTUAL, 0)
             slowest = max(slowest, (time.process_time() - at, number))
+            for each in Path(name).iterdir():  # a file system may flush a file that is written over
+                each.unlink()
             if problem:
                 found += 1
                 print(f"--- {number}{file.suffix}: {problem}\n{text}\n", flush=True)

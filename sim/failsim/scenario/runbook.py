@@ -11,10 +11,11 @@ Errors:   `ScenarioError`, with the runbook's own line and column. What sets, de
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from functools import lru_cache
 from pathlib import Path, PureWindowsPath
 from typing import Any, NamedTuple
 
-from failsim.cluster.profile import Span, Window
+from failsim.cluster.profile import Profile, Span, Window
 from failsim.history.expect import Expect, ExpectedWrite
 from failsim.history.verdict import Fate
 from failsim.scenario.document import Item, Kind, ScenarioError, compose, item_of
@@ -178,13 +179,20 @@ class Runbook:
 
 def as_text(scenario: Scenario, cluster: Scenario, steps: list[dict[str, Any]]) -> str:
     """The scenario on the other one's cluster as YAML, which needs no file beside it."""
-    document = compose(cluster.text.encode("utf-8", "surrogatepass"), cluster.file).data()
-    kept = {part: document[part] for part in ("cluster", "registry", "may") if part in document}
-    if scenario.generation is not None:
-        kept["cluster"] = {**kept["cluster"], "profile": str(scenario.generation)}
+    kept = _cluster_as_text(cluster.text, cluster.file, scenario.generation)
     stated = {label: [str(fate) for fate in each.fates] for label, each in scenario.expect.writes.items()}
     expected: dict[str, Any] = {"expect": {"writes": stated}} if stated else {}
-    return write({"scenario": scenario.title, **kept, "steps": steps, **expected})
+    return write({"scenario": scenario.title}) + kept + write({"steps": steps, **expected})
+
+
+@lru_cache(16)
+def _cluster_as_text(text: str, file: str, generation: Profile | None) -> str:
+    """What is taken of a scenario: the same for every text that is tried on it."""
+    document = compose(text.encode("utf-8", "surrogatepass"), file).data()
+    kept = {part: document[part] for part in ("cluster", "registry", "may") if part in document}
+    if generation is not None:
+        kept["cluster"] = {**kept["cluster"], "profile": str(generation)}
+    return write(kept)
 
 
 def written_span(span: Span, sign: str = "") -> Any:

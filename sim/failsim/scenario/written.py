@@ -49,12 +49,15 @@ def _map(entries: dict[str, Any], path: Path) -> Iterator[str]:
             yield from _folded(value)
             continue
         below = _open(path, key)
-        line = f"{head} {_flow(value) if isinstance(value, dict | list) else _scalar(value)}"
         if isinstance(value, str) and _stands_in_lines(value):
             yield f"{head} |2{'-' if not value.endswith(chr(10)) else '+' if value.endswith(chr(10) * 2) else ''}"
             yield from (f"{pad}  {each}" if each else "" for each in value.removesuffix("\n").split("\n"))
             continue
-        if not value or not isinstance(value, dict | list) or (below not in OPEN and len(line) <= WIDTH):
+        if not isinstance(value, dict | list):
+            yield f"{head} {_scalar(value)}"
+        elif not value:
+            yield f"{head} {_flow(value)}"
+        elif below not in OPEN and len(line := f"{head} {_flow(value)}") <= WIDTH:
             yield line
         else:
             yield head
@@ -63,7 +66,7 @@ def _map(entries: dict[str, Any], path: Path) -> Iterator[str]:
 
 def _stands_in_lines(text: str) -> bool:
     """Whether a text of several lines can be written as it is."""
-    return text.strip("\n") != "" and "\n" in text and all(char.isprintable() or char in "\n\t" for char in text)
+    return text.strip("\n") != "" and "\n" in text and text.replace("\n", "").replace("\t", "").isprintable()
 
 
 def _open(path: Path, key: str) -> Path:
@@ -74,13 +77,12 @@ def _open(path: Path, key: str) -> Path:
 def _list(entries: list[Any], path: Path) -> Iterator[str]:
     pad = "  " * len(path)
     for each in entries:
-        line = f"{pad}- {_flow(each)}"
-        if isinstance(each, dict) and each and ((*path, "*") in OPEN or len(line) > WIDTH):
+        if isinstance(each, dict) and each and ((*path, "*") in OPEN or len(f"{pad}- {_flow(each)}") > WIDTH):
             first, *others = _map(each, (*path, "*"))
             yield f"{pad}- {first.lstrip()}"
             yield from others
         else:
-            yield line
+            yield f"{pad}- {_flow(each)}"
 
 
 def _flow(value: Any) -> str:
@@ -96,7 +98,7 @@ def _scalar(value: Any, *, flow: bool = False) -> str:
         return "null"
     if not isinstance(value, str):
         return json.dumps(value)
-    if any(not char.isprintable() for char in value):
+    if not value.isprintable():
         return '"' + "".join(map(_escaped, value)) + '"'
     if not _PLAIN.match(value) or _NO_TEXT.match(value) or ": " in value or (flow and "," in value):
         return _quoted(value)

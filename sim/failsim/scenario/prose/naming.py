@@ -39,10 +39,9 @@ def tokens(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Token]:
     """The sentence. `about`: what was named before, which `it`, `they` and `the role` are."""
     text = _DENIED.sub(" not", text)
     known = _known(names)
-    pattern = "|".join(re.escape(name) for name in sorted(known, key=len, reverse=True))
     found: list[Token] = []
     at = 0
-    for match in re.finditer(rf"(?<![\w\\.-])(?:{pattern or '(?!)'})(?![\w\\-])", text, re.IGNORECASE):
+    for match in _any_name(names).finditer(text):
         found += [word.lower() for word in _PARTS.findall(text[at : match.start()])]
         kinds = known[match[0].lower()]
         said = re.match(r"\W*(?:cluster(?:ed)?\s+)?(\w+)", text[match.end() :])
@@ -59,6 +58,13 @@ def named(text: str, names: Names) -> tuple[Thing, ...]:
     return tuple(each for each in things if each.kind != "Node") or things
 
 
+@lru_cache(16)
+def _any_name(names: Names) -> re.Pattern[str]:
+    pattern = "|".join(re.escape(name) for name in sorted(_known(names), key=len, reverse=True))
+    return re.compile(rf"(?<![\w\\.-])(?:{pattern or '(?!)'})(?![\w\\-])", re.IGNORECASE)
+
+
+@lru_cache(16)
 def _known(names: Names) -> dict[str, list[Thing]]:
     """What may be meant by a name, roles first; `CRM` is `SQL Server (CRM)` where nothing else is called so."""
     every = [Thing("Group", name) for name in names.groups]
@@ -120,7 +126,7 @@ def _referred(found: list[Token], names: Names, about: Sequence[Thing]) -> Itera
             yield token
 
 
-@lru_cache(4)
+@lru_cache(16)
 def parts_of(names: Names) -> tuple[str, ...]:
     """The words of which names are made that nothing else is called by: `PACS` for the PACS Role."""
     words = re.findall(r"[a-z][a-z0-9]{2,}", " ".join((*names.groups, *names.resources)).lower())
