@@ -20,6 +20,7 @@ from failsim.registry import EMPTY, KeyTree
 from failsim.scenario.not_here import PROMPT
 from failsim.scenario.prose.attached import attached
 from failsim.scenario.prose.commands import (
+    LIKE_A_COMMAND,
     Instruction,
     Left,
     Said,
@@ -116,13 +117,16 @@ class _Reader:
         inner = self.page.lines[at + 1 : end]
         language = opens[2].lower()
         prompts = any(PROMPT.match(line) for line in inner)
-        if language in _DATA or not (prompts or any(map(begins, inner))):
-            return end + 1
         powershell = True if language in _POWERSHELL else False if language in _CMD else None
+        typed = any(begins(line) or LIKE_A_COMMAND.match(line.strip(" &")) for line in inner)
+        if language in _DATA or not (prompts or typed or powershell is not None):
+            if self.notes.not_run is None and any(map(str.strip, inner)):
+                self.notes.aside(at + 1, " ".join(inner))
+            return end + 1
         for number, line in enumerate(inner, at + 1):
             if PROMPT.match(line) is not None:
                 self.pasted.prompt(number, line)
-            elif not prompts:
+            elif not prompts or (begins(line) and line.split()[1:2] != [":"]):  # with a colon, it is its error
                 self.notes.take(number, line, powershell=powershell)
         return end + 1
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from itertools import pairwise
 
 from failsim.scenario.prose.acting import acted, repeated
 from failsim.scenario.prose.clauses import clauses, whole
@@ -12,6 +13,8 @@ from failsim.scenario.prose.commands import (
     Left,
     begins,
 )
+from failsim.scenario.prose.doing import does
+from failsim.scenario.prose.lexicon import words_of
 from failsim.scenario.prose.naming import Thing, tokens
 from failsim.scenario.prose.notes import Notes
 from failsim.scenario.prose.page import CODE, spoken
@@ -31,9 +34,32 @@ _IF = [
 _ELSE = re.compile(r"\W*(?:otherwise|else|if not)\b\W*(?P<rest>\w.*)", re.IGNORECASE | re.DOTALL)
 _HYPHENED = re.compile(r"\b(right|double|left)[ -]?click", re.IGNORECASE)
 _EMPHASIS = re.compile(r"\*{1,3}|(?<!\w)_{1,2}(?=\w)|(?<=[\w.])_{1,2}(?!\w)")
-_FORBIDS = re.compile(r"\b(?:do not|don't|never|instead of|rather than)\b", re.IGNORECASE)
+_FORBIDS = re.compile(
+    r"\b(?:do not|don't|never|instead of|rather than)\b"
+    r"(?:(?!\b(?:forget|omit|skip|miss|fail|without|before|until|unless|but|just)\b|\s-\s)[^.,;!])*\Z",
+    re.IGNORECASE,
+)
+"""What stands before a command that nobody is to type."""
+
+_ENDS = re.compile(r"(?:[.,;]|\s(?:and|then)\b)+\s+", re.IGNORECASE)
+_ELSEWHERE = re.compile(r"[^`]*\b(?:on|to)\s", re.IGNORECASE)
+"""Where that ends which is said of one command, and how the next may get a place of its own."""
+
+_THE_CHANGE = re.compile(
+    r"(?:implementation|deployment|change|fix|resolution|solution|workaround)(?:\s+(?:plan|steps))?\s*(?::|\Z)",
+    re.IGNORECASE,
+)
+"""How the part is headed that is carried out, whatever stands above it."""
+
+_LEADS = words_of("follows following below this these run type use undo roll rollback revert restore back")
+"""Words with which a sentence points to the commands below it."""
+
+OTHER_CASE = "[for another case: not run]"
+"""What stands behind the heading or the condition of a plan for a failure."""
+
 _BACK_OUT = re.compile(
-    r"\W*(?:\d[\d.]*\s+)?(?:roll[- ]?back|back[- ]?out|fall[- ]?back|undo|recovery|troubleshooting|emergency)\b"
+    r"\W*(?:\d[\d.]*\s+)?(?:roll[- ]?back|back[- ]?out|fall[- ]?back|undo|troubleshooting"
+    r"|(?:recovery|emergency)(?!\s+(?!plan|step|procedure|instruction|roll|back|if|in case)\w))\b"
     r"(?:(?:[^.]|\.(?=\d))*|[^.:]*:.*)\Z",
     re.IGNORECASE,
 )
@@ -52,6 +78,7 @@ _PLAN = re.compile(
 """How a plan for a failure is headed, unlike an instruction to roll something back."""
 
 _IN_CASE = re.compile(
+    r"(?![^,:]*\b(?:(?:no|nothing|without|not)\s+(?:\w+\s+){0,2}?(?:error|fail|problem|trouble|wrong)|already|yet))"
     r"\W*(?:only\s+)?(?:if|in case|should|when(?!.*\b(?:not|no longer)\s+(?:running|online|up)\b))\b.*"
     r"\b(?:fail(?!\w*[\s-]+(?:[\w-]+\s+){0,5}?over\b|over)\w*"
     r"|errors?|wrong|problems?|trouble|not|cannot|can't|doesn't|undo|roll)\b",
@@ -67,6 +94,10 @@ _DOES = re.compile(
 UNSURE = "whether the command is to be typed is not known"
 _OPTION = re.compile(r"\W*(?:option|alternative|variant|possibility)\s+(?:[A-Z]|\d)\b\W*", re.IGNORECASE)
 """What is done in one of several ways."""
+
+
+def _commands_in(text: str) -> list[str]:
+    return [code.strip() for code in CODE.findall(text) if begins(code)] or spoken(_EMPHASIS.sub("", text))
 
 
 class Sentences:
@@ -99,52 +130,86 @@ class Sentences:
         """What a sentence says: where, what, or that what follows is for another case."""
         text = self.condition(at, _HYPHENED.sub(r"\1-click", text))
         plain = _EMPHASIS.sub("", text)
-        if _BAD.fullmatch(plain.lstrip("# ")) and self.page.is_marked_heading(at):
-            self.notes.not_run, self.plan_end = "section", self.page.end_of(at)
+        if self.begins_a_plan(at, plain):
+            self.notes.aside(at, f"{plain} {OTHER_CASE}")
             return
-        if _BACK_OUT.match(plain.lstrip("# ")) and (self.page.is_marked_heading(at) or _PLAN.match(plain)):
-            self.notes.not_run = "step" if self.page.is_in_a_form(at) else "section"
-            self.plan_end = self.page.end_of(at)
-            return
-        below = self.page.is_marked_heading(at) and at < self.plan_end
         if _OPTION.match(plain):
             self.notes.leave(at, "which of the ways is taken is not known")
             return
-        if self.notes.not_run == "section" and (marked or below or not self.page.is_heading(at)):
+        below = self.page.is_marked_heading(at) and at < self.plan_end
+        heads = self.page.is_heading(at) or _THE_CHANGE.match(plain) is not None
+        if self.notes.not_run == "section" and (marked or below or not heads):
             return
-        self.notes.not_run = "step" if _IN_CASE.match(plain) else None
-        if self.page.is_title(at) or self.page.is_marked(at):
+        self.notes.not_run = None
+        if self.page.is_title(at) or self.page.is_marked(at) or _THE_CHANGE.match(plain):
             self.told = _SYMPTOMS.fullmatch(plain) is not None
-        if self.notes.not_run is not None:
-            for part in re.split(r"(?<=[.!;])\s+", plain)[1:]:
-                self.notes.doubt(at, part, "")
-            return
-        if self.told:
+        if _IN_CASE.match(plain):
+            self.in_case(at, plain)
+        elif self.told:
             self.notes.aside(at, plain)
-            return
-        codes = [code.strip() for code in CODE.findall(text) if begins(code)] or spoken(plain)
-        headline, before = self.is_headline(at, plain), self.notes.where
-        if codes or headline:
-            for part in re.split(r"(?<=[.!?;])\s+", CODE.sub("", plain)):
-                self.placing.place(part)
-        if headline:
+        elif _commands_in(text):
+            for part in self.by_nodes(text):
+                self.typed(at, part)
+        elif self.is_headline(at, plain):
+            self.place(plain)
             self.notes.aside(at, plain)
-            return
-        if not codes and LIKE_A_COMMAND.match(plain):
+        elif LIKE_A_COMMAND.match(plain):
             self.notes.take(at, plain)
-        elif not codes and _DOES.search(plain):
+        elif _DOES.search(plain):
             self.notes.out.append(Left(at + 1, plain.strip(), UNSURE, self.notes.given))
-        elif not codes:
+        else:
             self.steps.window(at, plain)
-        elif not NEVER.search(plain):
-            around = CODE.sub("", plain).partition(codes[0])[0]
-            for part in clauses(around):
+
+    def begins_a_plan(self, at: int, text: str) -> bool:
+        """Take the heading of what nobody follows while all goes well; false: it is none."""
+        heading, said = self.page.is_marked_heading(at), text.lstrip("# ")
+        if not ((heading and _BAD.fullmatch(said)) or (_BACK_OUT.match(said) and (heading or _PLAN.match(text)))):
+            return False
+        one_step = self.page.is_marked(at) and re.search(r":\s*\w.*[^:\s]\s*\Z", text) is not None
+        self.notes.not_run = "step" if not heading and (one_step or self.page.is_in_a_form(at)) else "section"
+        self.plan_end = self.page.end_of(at)
+        return True
+
+    def in_case(self, at: int, text: str) -> None:
+        """Take a sentence for the case that something fails, and with it the commands below, if it leads to them."""
+        case, *others = re.split(r"(?<=[.!;])\s+", text)
+        self.notes.aside(at, f"{case} {OTHER_CASE}")
+        for part in others:
+            self.notes.doubt(at, part, "")
+        words = re.findall(r"[a-z]+", text.split(",", 1)[-1].lower())
+        leads = any(word in _LEADS or does(word, self.page.behind(at)) for word in words)
+        self.notes.not_run = "step" if leads or not text.rstrip().endswith((".", "!")) else None
+
+    def by_nodes(self, text: str) -> list[str]:
+        """A text with commands, cut behind each of them where it names several places."""
+        codes = [code for code in CODE.finditer(text) if begins(code[1])]
+        ends = (_ENDS.search(text, one.end(), other.start()) for one, other in pairwise(codes))
+        parts = [text[first:after] for first, after in pairwise((0, *(end.end() for end in ends if end), len(text)))]
+        places = {nodes_of(CODE.sub("", part), self.names) for part in parts} - {()}
+        return parts if len(places) > 1 or any(_ELSEWHERE.match(part) for part in parts[1:]) else [text]
+
+    def place(self, text: str) -> None:
+        """Take up where its sentences have things typed."""
+        for part in re.split(r"(?<=[.!?;])\s+", CODE.sub("", text)):
+            self.placing.place(part)
+
+    def typed(self, at: int, text: str) -> None:
+        """Sentences with commands in them, which are typed unless they are forbidden."""
+        plain, codes, before = _EMPHASIS.sub("", text), _commands_in(text), self.notes.where
+        self.place(plain)
+        around = clauses(CODE.sub("", plain).partition(codes[0])[0])
+        if not NEVER.search(plain):
+            for part in around:
                 self.steps.beside(at, part, "\n".join(codes))
             for code in codes:
                 self.notes.take(at, code)
             if len(self.notes.where) > 1:  # `on both nodes run ...` says it of this command
                 self.notes.where = before
-        elif not _FORBIDS.search(plain):
+        elif all(_FORBIDS.search(CODE.sub("", plain.partition(code)[0])) for code in codes):
+            for part in around:
+                self.notes.doubt(at, _FORBIDS.sub("", part.rstrip(" .!")), "")
+            self.notes.aside(at, plain)
+        else:
             self.notes.out.append(Left(at + 1, plain.strip(), UNSURE))
 
     def condition(self, at: int, text: str) -> str:
@@ -176,7 +241,7 @@ class Sentences:
         return tuple(self.notes.claims(at, state, about))
 
     def is_headline(self, at: int, text: str) -> bool:
-        """Whether the first line only says what the steps below it do."""
+        """Whether the first line only says what the steps below it do, or where."""
         if not self.page.is_first(at) or self.page.is_marked(at):
             return False
         below = self.page.lines[at + 1 :]
@@ -184,6 +249,6 @@ class Sentences:
         roles = [Thing("Group", name) for name in self.names.groups[:1]]
         acts = acted(text, self.names, roles)
         if acts is None:
-            titled = self.page.is_title(at) or not text.rstrip().endswith(".")
-            return steps and (titled or nodes_of(text, self.names) != ())
+            where = re.search(r"\bsteps\b", text, re.IGNORECASE) is not None and nodes_of(text, self.names) != ()
+            return steps and (where or self.page.is_title(at) or not text.rstrip().endswith("."))
         return steps and repeated(acts, "\n".join(below))
