@@ -54,7 +54,7 @@ AUTOMATIC: dict[str, Callable[[Any], Any]] = {
     "error": lambda shell: Array(shell.errors),
     "psscriptroot": lambda _: FOLDER,
     "pscommandpath": lambda _: f"{FOLDER}\\change.ps1",
-    "pwd": lambda shell: shell.location[-1],
+    "pwd": lambda shell: shell.process.location[-1],
     "home": lambda _: "C:\\Users\\Administrator",
     "pid": lambda _: 4242,
     "psversiontable": _versions,

@@ -8,6 +8,7 @@ from typing import Any
 
 from failsim.shells.powershell.compiling import Code, Doubt
 from failsim.shells.powershell.values import Array, Block, Date, Growing, Nothing, Span
+from failsim.shells.windows import FOLDER
 
 
 class Scope:
@@ -75,15 +76,26 @@ class Stage:
         self.where: Code | None = None
 
 
+class Process:
+    """What a PowerShell has for itself. `drives`: the keys where its own begin, by their names in small letters."""
+
+    __slots__ = ("drives", "environment", "location")
+
+    def __init__(self) -> None:
+        self.environment: dict[str, Any] = {}
+        self.location: list[str] = [FOLDER]
+        self.drives: dict[str, str] = {}
+
+
 class Run:
     """A code that runs: the next step, its values, where its output goes, and what is open (see `running`).
 
     `node`: where its commands run; None: where the script does. `entered`: what `return` leaves.
     """
 
-    __slots__ = ("at", "code", "node", "open", "outs", "scope", "values")
+    __slots__ = ("at", "code", "node", "open", "outs", "process", "scope", "values")
 
-    def __init__(self, code: Code, scope: Scope, out: Any, node: str | None) -> None:
+    def __init__(self, code: Code, scope: Scope, out: Any, node: str | None, process: Process) -> None:
         self.code = code
         self.at = 0
         self.values: list[Any] = []
@@ -91,6 +103,7 @@ class Run:
         self.open: list[tuple[Any, ...]] = []
         self.scope = scope
         self.node = node
+        self.process = process
 
 
 class Pipe:

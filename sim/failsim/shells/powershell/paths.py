@@ -46,13 +46,13 @@ def key_of(shell: Shell, path: Any) -> KeyPath | None:
     if head.lower().startswith("hklm:"):
         return below("\\".join(part for part in (head[5:], rest) if part))
     drive, colon, _ = head.partition(":")
-    if colon and drive.lower() in shell.drives:
-        return below(f"{shell.drives[drive.lower()]}\\{text.partition(':')[2]}")
+    if colon and drive.lower() in shell.process.drives:
+        return below(f"{shell.process.drives[drive.lower()]}\\{text.partition(':')[2]}")
     if ":" in head or text.startswith("\\\\"):
         return None
-    if shell.location[-1] == text:
+    if shell.process.location[-1] == text:
         return None
-    here = key_of(shell, shell.location[-1])
+    here = key_of(shell, shell.process.location[-1])
     if here is None or text in (".", ""):
         return here
     return below(f"{here}\\{text.removeprefix('.' + chr(92))}")
@@ -135,15 +135,15 @@ def _location(shell: Shell, stage: Stage, item: Any) -> None:
     paths = paths_of(stage, item)
     match stage.does:
         case "Get-Location":
-            here = shell.location[-1]
+            here = shell.process.location[-1]
             shell.write([Thing("PathInfo", (("Path", here), ("ProviderPath", here)), here)], stage.out)
         case "Pop-Location":
-            if len(shell.location) > 1:
-                shell.location.pop()
+            if len(shell.process.location) > 1:
+                shell.process.location.pop()
         case "Push-Location":
-            shell.location.append(_whole_path(shell, paths[0]) if paths else shell.location[-1])
+            shell.process.location.append(_whole_path(shell, paths[0]) if paths else shell.process.location[-1])
         case _:
-            shell.location[-1] = _whole_path(shell, paths[0]) if paths else shell.location[-1]
+            shell.process.location[-1] = _whole_path(shell, paths[0]) if paths else shell.process.location[-1]
 
 
 def _whole_path(shell: Shell, path: Any) -> str:
@@ -161,11 +161,11 @@ def _drive(shell: Shell, stage: Stage, item: Any) -> None:
     """`New-PSDrive App -PSProvider Registry -Root HKLM:\\SOFTWARE\\App`: paths may begin with `App:` from then on."""
     for name in each(stage.given.get("Name", None if item is NOTHING else item)):
         root = None if stage.does == "Remove-PSDrive" else key_of(shell, stage.given.get("Root"))
-        drives = {known: key for known, key in shell.drives.items() if known != text_of(name).lower()}
+        drives = {known: key for known, key in shell.process.drives.items() if known != text_of(name).lower()}
         share = text_of(stage.given.get("Root"))
         if root is None and share.startswith("\\\\"):
             shell.disks = shell.disks.connected(f"{text_of(name)}:", share, shell.here)
-        shell.drives = drives if root is None else {**drives, text_of(name).lower(): str(root)}
+        shell.process.drives = drives if root is None else {**drives, text_of(name).lower(): str(root)}
         if stage.does == "New-PSDrive":
             shell.write(
                 [Thing("PSDriveInfo", (("Name", name), ("Root", stage.given.get("Root"))), text_of(name))], stage.out

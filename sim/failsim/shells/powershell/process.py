@@ -43,7 +43,7 @@ _PROPERTIES: dict[str, Callable[[Shell], Any]] = {
     "is64bitprocess": lambda _: True,
     "is64bitoperatingsystem": lambda _: True,
     "userinteractive": lambda _: True,
-    "currentdirectory": lambda shell: shell.location[-1],
+    "currentdirectory": lambda shell: shell.process.location[-1],
     "systemdirectory": lambda _: "C:\\Windows\\system32",
     "exitcode": lambda _: 0,
 }

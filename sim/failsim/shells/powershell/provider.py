@@ -333,7 +333,7 @@ def _get_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thin
 
 
 def _children(shell: Shell, stage: Stage, item: Any) -> None:
-    for path in reversed(paths_of(stage, item) or [shell.location[-1]]):
+    for path in reversed(paths_of(stage, item) or [shell.process.location[-1]]):
         key = key_of(shell, path)
         if key is None:
             _elsewhere(shell, stage, path)
@@ -396,7 +396,7 @@ def _tested_then(shell: Shell, stage: Stage, key: KeyPath, pattern: str) -> None
 
 def _new_item(shell: Shell, stage: Stage, item: Any) -> None:
     given = stage.given
-    for path in reversed(paths_of(stage, item) or [shell.location[-1]]):
+    for path in reversed(paths_of(stage, item) or [shell.process.location[-1]]):
         key = key_of(shell, path)
         if key is None and _MEANT.match(text_of(path)):
             _elsewhere(shell, stage, path)

@@ -12,7 +12,7 @@ from typing import Any
 
 from failsim.shells.machine import Look
 from failsim.shells.powershell.binding import cmdlet
-from failsim.shells.powershell.frames import Scope, Stage, Then
+from failsim.shells.powershell.frames import Process, Scope, Stage, Then
 from failsim.shells.powershell.parameters import bind_parameters
 from failsim.shells.powershell.programs import pass_over
 from failsim.shells.powershell.state import Shell
@@ -143,6 +143,7 @@ def _remote_then(shell: Shell, stage: Stage, block: Block, given: list[Any], nod
     scope = apart(shell)
     bind_parameters(scope, block.code, list(given), {})
     frame = shell.call(block.code, scope, stage.out, node=node)
+    frame.process = shell.processes.setdefault(node, Process()) if "Session" in stage.given else Process()
     frame.open.append(("remote", None, 0, 1, stage.action))
 
 

@@ -62,7 +62,8 @@ class Script:
         ended, state = copied(before._state, {}), self._state
         for name in ("variables", "kinds", "functions"):
             getattr(state.root, name).update(getattr(ended.root, name))
-        state.environment, state.location, state.drives = ended.environment, ended.location, ended.drives
+        state.processes = ended.processes
+        state.run_frame().process = ended.processes[None]
 
     def written(self) -> str:
         """What it has written, an object a line, where it collects that."""

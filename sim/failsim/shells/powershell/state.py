@@ -10,6 +10,7 @@ Sources:  about_Try_Catch_Finally, about_Throw, about_Break, about_Preference_Va
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 from failsim.shells.disks import Disks
@@ -17,11 +18,11 @@ from failsim.shells.machine import Answer, Ask, End, PassOver, Say
 from failsim.shells.powershell import values
 from failsim.shells.powershell.automatic import AUTOMATIC, environment
 from failsim.shells.powershell.compiling import Code
-from failsim.shells.powershell.frames import Feed, Pipe, Run, Scope, Then
+from failsim.shells.powershell.frames import Feed, Pipe, Process, Run, Scope, Then
 from failsim.shells.powershell.parameters import bind_parameters, converted
 from failsim.shells.powershell.values import NOTHING, Array, Assumed, Block, Thing, Trouble, Unknown
 from failsim.shells.surroundings import Surroundings
-from failsim.shells.windows import FOLDER, UNSET
+from failsim.shells.windows import UNSET
 
 DEEPEST = 300
 """So deep may functions call each other."""
@@ -42,7 +43,7 @@ class Left(Exception):  # noqa: N818 - no error: the script goes on elsewhere
 class Shell:
     """A script in progress. `result`: what it has written, where somebody collects it.
 
-    `drives`: the keys where drives of its own begin, by their names in small letters.
+    `processes`: its own under None, and those of its sessions by their nodes.
     """
 
     __slots__ = (
@@ -50,12 +51,10 @@ class Shell:
         "asks",
         "code",
         "disks",
-        "drives",
-        "environment",
         "errors",
         "frames",
-        "location",
         "over",
+        "processes",
         "result",
         "root",
         "said",
@@ -71,13 +70,11 @@ class Shell:
         self.root = Scope(None)
         self.result: list[Any] | None = [] if collects else None
         self.code = code
-        self.frames: list[Any] = [Run(code, self.root, self.result, None)]
+        self.processes: dict[str | None, Process] = {None: Process()}
+        self.frames: list[Any] = [Run(code, self.root, self.result, None, self.processes[None])]
         self.over = End(0)
         self.root.variables["args"] = Array()
-        self.environment: dict[str, Any] = {}
-        self.location: list[str] = [FOLDER]
         self.disks = Disks(surroundings.names.nodes)
-        self.drives: dict[str, str] = {}
         self.errors: list[Any] = []
         self.said: list[str] = []
         self.told: tuple[tuple[int, str], ...] = ()
@@ -99,7 +96,18 @@ class Shell:
 
     def run_frame(self) -> Run:
         """The code that runs now."""
-        return next(frame for frame in reversed(self.frames) if type(frame) is Run)
+        return next(self._runs())
+
+    def _runs(self) -> Iterator[Run]:
+        """From the top. A command takes an object where its pipeline stands, and not where that was written."""
+        fed = None
+        for frame in reversed(self.frames):
+            if fed is not None:
+                fed = None if type(frame) is Pipe and fed in frame.stages else fed
+            elif type(frame) is Run:
+                yield frame
+            elif type(frame) is Feed:
+                fed = frame.to
 
     def line(self) -> int:
         """The line that runs now."""
@@ -114,8 +122,14 @@ class Shell:
     @property
     def node(self) -> str | None:
         """Where commands run now; None: where the script does."""
-        frame = next((frame for frame in reversed(self.frames) if type(frame) is Run), None)
+        frame = next(self._runs(), None)
         return None if frame is None else frame.node
+
+    @property
+    def process(self) -> Process:
+        """The PowerShell in which commands run now."""
+        frame = next(self._runs(), None)
+        return self.processes[None] if frame is None else frame.process
 
     @property
     def here(self) -> str:
@@ -295,8 +309,7 @@ class Shell:
     def variable(self, name: str, scope: Scope | None = None) -> Any:
         """The value of `$name`; None where there is none."""
         if scope is None:
-            running = (frame for frame in reversed(self.frames) if type(frame) is Run)
-            scope = next((frame.scope for frame in running), self.root)
+            scope = next((frame.scope for frame in self._runs()), self.root)
         space, colon, plain = name.lower().partition(":")
         if colon:
             if space == "env":
@@ -323,8 +336,8 @@ class Shell:
 
     def _environment(self, name: str) -> Any:
         node = self.node or self.surroundings.node
-        if name in self.environment:
-            return self.environment[name]
+        if name in self.process.environment:
+            return self.process.environment[name]
         known = node if name == "computername" else environment(name)
         if known is not None or name in UNSET:
             return known
@@ -337,7 +350,7 @@ class Shell:
         scope, (space, colon, plain) = frame.scope, name.lower().partition(":")
         if colon:
             if space == "env":
-                self.environment[plain] = None if value is None else values.text_of(value)
+                self.process.environment[plain] = None if value is None else values.text_of(value)
                 return value
             if space in ("script", "global"):
                 scope = scope.root
@@ -360,12 +373,12 @@ class Shell:
 
     # --- calls
 
-    def call(self, code: Code, scope: Scope, out: Any, *, node: str | None = None, inherits: bool = True) -> Run:
+    def call(self, code: Code, scope: Scope, out: Any, *, node: str | None = None) -> Run:
         """Run a code in this scope; it is the frame on top from now on."""
         if len(self.frames) > DEEPEST:
             text = "The script failed due to call depth overflow."
             raise Trouble("CallDepthOverflow", text, "System.Management.Automation.ScriptCallDepthException")
-        frame = Run(code, scope, out, node or (self.node if inherits else None))
+        frame = Run(code, scope, out, node or self.node, self.process)
         self.frames.append(frame)
         return frame
 
