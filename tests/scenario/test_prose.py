@@ -98,7 +98,7 @@ TEXTS = {
     ),
     "programs that are not known": (
         f"1. {PORT}\n2. sqlcmd -S CRM -i change.sql\n3. setup.exe\n4. Wait a minute - or two",
-        [(1, (), PORT), (2, (), "sqlcmd -S CRM -i change.sql"), (3, (), "setup.exe")],
+        [(1, (), PORT), (2, (), "sqlcmd -S CRM -i change.sql"), (3, (), "setup.exe"), (4, (), "timeout /t 60")],
     ),
     "a wiki's own signs": (
         f"h2. Steps\n# Log on to SQLN1\n# {{{{{PORT}}}}}\n{{code}}\n{ON}\n{{code}}",

@@ -289,13 +289,21 @@ _SAYS = {"Stop": r"\bstop|/off|\boffline\b", "Start": r"\bstart|/on|\bonline\b",
 
 def waited(text: str) -> tuple[str, str] | None:
     """How long a sentence waits, as a command, and what else it says."""
-    found = re.match(rf"{BEFORE}wait\s+(?:for\s+)?(?:about\s+)?(\d+)\s*(s|m|h)[a-z]*", text, re.IGNORECASE)
+    found = _WAITS.match(text)
     if found is None:
         return None
-    return f"timeout /t {int(found[1]) * _SECONDS[found[2].lower()]}", text[found.end() :]
+    return f"timeout /t {(_COUNTS.get(found[1].lower()) or int(found[1])) * _SECONDS[found[2].lower()]}", text[
+        found.end() :
+    ]
 
 
 _SECONDS = {"s": 1, "m": 60, "h": 3600}
+_COUNTS = {"a": 1, "an": 1, "one": 1, "two": 2, "three": 3, "four": 4, "five": 5, "ten": 10, "twenty": 20, "thirty": 30}
+_WAITS = re.compile(
+    rf"{BEFORE}(?:wait|give\s+it)\s+(?:for\s+)?(?:about\s+)?(\d+|(?:{'|'.join(_COUNTS)})\b)\s*"
+    r"(s|m|h)(?:ec(?:ond)?|in(?:ute)?|(?:ou)?r)?s?\b",
+    re.IGNORECASE | re.ASCII,
+)
 
 
 def quoted(text: str) -> str:

@@ -40,6 +40,9 @@ _FIRST = re.compile(
 )
 """What a sentence says before it says where: `Once it is online, log on to DB2`."""
 
+_USUALLY = re.compile(r"\b(?:normally|usually)\s+[\w-]+", re.IGNORECASE)
+"""`The active node (normally DB1)` is the active one, whichever that is."""
+
 _MOVES = re.compile(r"\b(?:move\w*|fail\w*\s*over|switch\w* over|drain|evict)\b", re.IGNORECASE)
 """What names a node as a goal."""
 
@@ -121,7 +124,7 @@ def nodes_of(sentence: str, names: Names) -> tuple[str, ...]:
         return _others(sentence, names, len(names.nodes) - 1)
     if _ALL.search(sentence) and _OTHER.search(sentence) is None:
         return tuple(node for node in names.nodes if node not in left_out)
-    said = _FROM.sub(" ", sentence)
+    said = _FROM.sub(" ", _USUALLY.sub(" ", sentence) if _OWNER.search(sentence) else sentence)
     mentioned = tuple(node for node in _mentioned(said, names) if node not in left_out or len(left_out) > 1)
     if len(mentioned) > 1 and re.search(r"\bor\b", said, re.IGNORECASE):
         return (ANY,)
@@ -188,10 +191,16 @@ def only_says_where(text: str, names: Names) -> bool:
     """Whether a part of a sentence names a node and says no more than that somebody goes there: `Then, on DB2`."""
     words = [word for word in tokens(text, names) if re.search(r"\w", str(word))]
     things = [word for word in words if isinstance(word, Thing)]
-    going = all(word in _BESIDE | _GOING or str(word).isdecimal() for word in words if not isinstance(word, Thing))
+    hosting = _HOSTING if _OWNER.search(text) else frozenset()
+    going = all(
+        word in _BESIDE | _GOING | hosting or str(word).isdecimal() for word in words if not isinstance(word, Thing)
+    )
     named = things or nodes_of(f"On {text}", names)
-    return bool(named) and all(thing.kind == "Node" for thing in things) and going
+    return bool(named) and all(hosting or thing.kind == "Node" for thing in things) and going
 
+
+_HOSTING = words_of("that which currently owns hosts hosting owner role group resource instance normally usually")
+"""What is said besides of the node that hosts something."""
 
 _GOING = words_of("""
     only just step then next first log connect rdp ssh open sign go run type enter execute to into in and a an with your

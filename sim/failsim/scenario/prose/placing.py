@@ -19,7 +19,7 @@ _DITTO = re.compile(
     re.IGNORECASE,
 )
 _REPEATS = re.compile(
-    r"\b(?:repeat|same|likewise|as above|ditto|idem)\b"
+    r"\b(?:repeat|same(?!\s+(?:\w+\s+)?(?:window|prompt|session|console|shell)\b)|likewise|as above|ditto|idem)\b"
     r"|\b(?:do|run|type|apply|execute|enter|set|make|change|this)\b.*\bagain\b",
     re.IGNORECASE,
 )

@@ -101,6 +101,13 @@ _STATES = words_of("offline online stopped started running manual automatic disa
 """What a service or a resource is set to in its own window."""
 
 _BITS = re.compile(r"\(?(?:32|64)[- ]bit\)?", re.IGNORECASE)
+_FORMER = re.compile(
+    r"\((?:(?:it\s+)?was|previously|formerly|currently|(?:old|default)(?:\s+value)?(?:\s+is|\s+was)?):?\s+"
+    r"(?!offline|stopped|down|passive)[^\s()]+\)",
+    re.IGNORECASE,
+)
+"""The data that a value had: `set Port to 8080 (was 80)`."""
+
 _PLACE = re.compile(r"\A\W*\bon\s+(?:(?:the|both|all)\s+)?[\w-]+(?:\s+nodes?\b)?", re.IGNORECASE)
 _LEADS_TO = re.compile(r"\s(?:in|under|below|of|at|within)(?:\s+the)?(?:\s+registry)?(?:\s+key)?\s*\Z", re.IGNORECASE)
 """What stands behind and before a key: `change Port in KEY on DB1 to 8080`."""
@@ -249,7 +256,7 @@ class Editor:
         known = self._known
         made: list[str] = []
         verb = ""
-        for piece in _pieces(_parts(_BITS.sub(" ", text))):
+        for piece in _pieces(_parts(_FORMER.sub(" ", _BITS.sub(" ", text)))):
             verb = next((each.said for each in piece if each.said in _VERBS), verb if verb in _SETS else "")
             said = {each.said for each in piece}
             other = any(word in VERBS and word not in _VERBS and word not in known for word in said)
