@@ -23,7 +23,7 @@ from failsim.judge.tool import Tool
 from failsim.judge.verdict import Verdict
 from failsim.registry import physical
 from failsim.scenario.document import ScenarioError
-from failsim.scenario.elsewhere import is_done, named, named_instead, sent, session, with_all
+from failsim.scenario.elsewhere import is_done, is_shown, named, named_instead, sent, session, with_all
 from failsim.scenario.model import Scenario, Script
 from failsim.scenario.rearranging import Procedure
 from failsim.scenario.runbook import SURVIVES
@@ -279,7 +279,7 @@ def _elsewhere(procedure: Procedure, gone: Sequence[int], verdict: Verdict) -> I
     near = range(max(0, gone[-1] - NEAR), gone[-1] + 1)
     done = procedure.prose and any(is_done(lines[number]) for number in near)
     for number in () if done else reversed(near):
-        if number in gone or number not in acting:
+        if number in gone or not (number in acting or is_shown(lines, number)):
             yield from (procedure.instead({number: line}) for line in named_instead(lines[number], nodes))
     for number, line in enumerate(lines[: gone[-1] + 1]):
         listed = with_all(line, nodes)

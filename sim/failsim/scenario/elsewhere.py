@@ -88,6 +88,13 @@ def is_done(line: str) -> bool:
     return _DONE.search(line) is not None
 
 
+def is_shown(lines: Sequence[str], number: int) -> bool:
+    """Whether a line is the one word that a command has answered, as `hostname` does: nobody can change that."""
+    return (
+        number > 0 and PROMPT.match(lines[number - 1]) is not None and bool(re.fullmatch(r"[\w.-]+\s*", lines[number]))
+    )
+
+
 def named_instead(line: str, nodes: Sequence[str]) -> Iterator[str]:
     """A line that says with one node's name where something is done, with each of the others in its place."""
     found = re.compile(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])(?!\s+(?:is|has|was|hosts|owns|runs)\b)", re.IGNORECASE)

@@ -37,6 +37,10 @@ _LOOKS = re.compile(
 _SETS = re.compile(r"\s*(?:#.*\n\s*)*(?:set\s+\"?)?(\$?\w+)\s*=(?:[^\n]*|\s*@['\"]\n.*)\Z", re.IGNORECASE | re.DOTALL)
 """A statement that sets a variable, and nothing else."""
 
+_GOES = re.compile(r"(?:\b(?:cd|sl|pushd)|(?:Set|Push)-Location)\s+(?:-\w+\s+)?[\"']?(?:HKLM:|\$)", re.IGNORECASE)
+_COMES_BACK = re.compile(r"\s*(?:popd|Pop-Location)\s*\Z", re.IGNORECASE)
+"""What goes to a key, from where the paths below it count, and what leaves it."""
+
 _FILE = re.compile(r"[\w.%$~-]+\.(?:reg|hiv|txt|csv|json|xml)\b", re.IGNORECASE)
 
 _KEY = re.compile(r"\bnew-item\s+(?:-(?:literal)?path\s+)?[\"']?([^\"'\s|}]+)")
@@ -182,7 +186,7 @@ class Procedure:
         return None if there in parts or -1 in (there, *parts) else (block, parts, there)
 
     def _led_to(self, block: Block, part: int, there: int) -> Iterator[int]:
-        """A part, and what must stay before it: what leads to it, sets its variables, or saves what was."""
+        """A part, and what must stay with it: what leads to it and back, sets its variables, or saves what was."""
         yield part
         told, near = "\n".join(self._of(block[part])), True
         for place in reversed(range(there + 1, part)):
@@ -194,9 +198,11 @@ class Procedure:
                 *_KEY.findall(above.lower()),
                 *([sets[1].lower()] if sets is not None else []),
             }
-            if near or _LOOKS.search(above) or any(each in told.lower() for each in made):
+            if near or _LOOKS.search(above) or _GOES.search(above) or any(each in told.lower() for each in made):
                 told += above
                 yield place
+        if _GOES.search(told) and part + 1 < len(block) and _COMES_BACK.match(self.lines[block[part + 1].first]):
+            yield part + 1
 
     def _of(self, part: Part) -> list[str]:
         return self.lines[part.first : part.after]
