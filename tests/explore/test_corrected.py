@@ -10,18 +10,20 @@ from tests.shells.procedures import MAIL, PROCEDURES, SCAN
 LOSSY = [each for each in PROCEDURES if each.status == 1]
 
 
-def fixed(file, cluster, text):
+def fixed(file, cluster, text, on=None):
     read = failsim.loads(cluster)
-    return corrected(text, lambda other: failsim.runbook(file, read, text=other))
+    return corrected(text, lambda other: failsim.runbook(file, read, text=other, on=on))
 
 
 @pytest.mark.parametrize("procedure", LOSSY, ids=lambda each: each.file)
 def test_what_loses_something_is_put_right(procedure):
-    text, verdict = fixed(procedure.file, procedure.cluster, procedure.text)
+    text, verdict = fixed(procedure.file, procedure.cluster, procedure.text, procedure.on)
     assert text != procedure.text
-    first = failsim.run(failsim.runbook(procedure.file, failsim.loads(procedure.cluster), text=procedure.text))
+    first = failsim.run(
+        failsim.runbook(procedure.file, failsim.loads(procedure.cluster), text=procedure.text, on=procedure.on)
+    )
     assert {each.text for each in verdict.passed_over} <= {each.text for each in first.passed_over}
-    again = failsim.run(failsim.runbook(procedure.file, failsim.loads(procedure.cluster), text=text))
+    again = failsim.run(failsim.runbook(procedure.file, failsim.loads(procedure.cluster), text=text, on=procedure.on))
     assert status([again]) == (3 if verdict.passed_over else 0)
 
 
@@ -264,3 +266,8 @@ def test_a_slip_is_not_spread_over_all_nodes():
     text = "reg add HKLM\\SOFTWARE\\Corvin\\Realy /v Port /t REG_DWORD /d 587 /f\n"
     made, verdict = fixed("a.cmd", MAIL, text)
     assert (made, [write.fate for write in verdict.writes]) == (text, ["unprotected"])
+
+
+def test_what_a_terminal_has_answered_is_not_corrected():
+    asked = "PS C:\\> hostname\nPOST2\nPS C:\\> "
+    assert fixed("a.txt", MAIL, f"{asked}{EDIT}\n")[0] == f"{asked}Invoke-Command -ComputerName POST1 {{ {EDIT} }}\n"

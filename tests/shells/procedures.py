@@ -1,7 +1,7 @@
 r"""Change procedures as people write them, each with what is right, written down before failsim was asked.
 
 `lines`: the fate of the writes of a line, the worst where it makes several; `not run`: it makes none. `status`: that of
-`failsim runbook`. Scripts run on the first node.
+`failsim runbook`. Scripts run on the first node, or `on` another. All texts and answers are model-written.
 """
 
 from __future__ import annotations
@@ -51,6 +51,7 @@ class Procedure(NamedTuple):
     status: int
     why: str
     text: str
+    on: str | None = None
 
 
 def _text(block: str) -> str:
@@ -392,6 +393,18 @@ Set-ItemProperty @route
     Procedure("each-node.ps1", MAIL, {1: "kept"}, 0, "no checkpoint has it, and both nodes get it", r"""
 'POST1', 'POST2' | ForEach-Object { reg add "\\$_\HKLM\SOFTWARE\Corvin\Common" /v Proxy /d proxy4 /f }
 """),
+    Procedure("piped-home.ps1", SCAN, {1: "stranded"}, 1, "what takes the output of another node runs here", r"""
+Invoke-Command SCAN2 { 8 } | ForEach-Object { reg add HKLM\SOFTWARE\Lumen\Scan /v Depth /t REG_DWORD /d $_ /f }
+"""),
+    Procedure("location-here.ps1", SCAN, {}, 3, "the other node has not gone to that key", r"""
+Set-Location HKLM:\SOFTWARE\Lumen
+Invoke-Command SCAN2 { Set-ItemProperty .\Scan Depth 8 }
+"""),
+    Procedure("location-there.ps1", SCAN, {3: "kept"}, 0, "a session stays where it has gone", r"""
+$there = New-PSSession SCAN2
+Invoke-Command -Session $there { Set-Location HKLM:\SOFTWARE\Lumen }
+Invoke-Command -Session $there { Set-ItemProperty .\Scan Depth 8 }
+"""),
     Procedure("drained.ps1", MAIL, {2: "lost"}, 1, "the role has left, and comes back with its own value", r"""
 Suspend-ClusterNode -Name POST1 -Drain -Wait | Out-Null
 Set-ItemProperty HKLM:\SOFTWARE\Corvin\Relay -Name Port -Value 587
@@ -408,7 +421,8 @@ def _of_the_field() -> Iterator[Procedure]:
     for file, right in json.loads((folder / "right.json").read_text("utf-8")).items():
         lines = {int(line): fate for line, fate in right["lines"].items()}
         cluster = (folder / f"{right['cluster']}.cluster").read_text("utf-8")
-        yield Procedure(file, cluster, lines, right["status"], right["why"], (folder / file).read_text("utf-8"))
+        text = (folder / file).read_text("utf-8")
+        yield Procedure(file, cluster, lines, right["status"], right["why"], text, right.get("on"))
 
 
 PROCEDURES += _of_the_field()

@@ -14,7 +14,7 @@ FROM_BEST = ("kept", "superseded", "unprotected", "stranded", "lost", "rejected"
 @pytest.mark.parametrize("procedure", PROCEDURES, ids=lambda each: each.file)
 def test_a_procedure_is_judged_right(procedure):
     cluster = failsim.loads(procedure.cluster)
-    verdict = failsim.run(failsim.runbook(procedure.file, cluster, text=procedure.text))
+    verdict = failsim.run(failsim.runbook(procedure.file, cluster, text=procedure.text, on=procedure.on))
     fates = {}
     for write in verdict.writes:
         line = int(re.match(r"line (\d+)", write.label)[1])
