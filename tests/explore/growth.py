@@ -1,10 +1,11 @@
 r"""How long a check takes as a procedure grows, by states and by histories.
 
-    python -m tests.explore.growth [SECONDS [WORD]]
+    python -m tests.explore.growth [SECONDS [WORD [OLD]]]
 
 Each case is a change procedure as people write them: look, edit, stop the group, start it again, with a pause after
 each line, then a failover. Every check has so many seconds of processor (5, unless the call says otherwise); `>` stands
-where they were not enough. WORD: only the cases whose name has it.
+where they were not enough. WORD: only the cases whose name has it. OLD: the seconds of the search by histories, if it is
+to have fewer.
 
 Printed, never asserted: what has to be as quick as the documentation says is in its last column.
 """
@@ -49,17 +50,22 @@ def cases() -> Iterator[Case]:
     yield Case("a real change, any pause, a node may crash", (real(whole, AMPLE, crash=True),), 60)
     yield Case("5 lines, a node may crash", (procedure(5, faults=1, pace="30s"),))
     for lines, groups, faults, aim in (
+        (5, 1, 0, None),
         (20, 1, 0, None),
+        (20, 3, 0, None),
         (25, 5, 0, 10),
         (5, 1, 1, None),
         (10, 1, 1, None),
         (20, 1, 1, 60),
+        (5, 3, 1, None),
         (10, 3, 1, None),
+        (10, 5, 1, None),
         (20, 3, 1, 60),
         (5, 1, 2, 60),
     ):
         name = f"{lines} lines, {groups} groups, {faults} faults, any pause"
         yield Case(name, (procedure(lines, groups, faults),), aim)
+    yield Case("maintenance-window", (scenario("maintenance-window"),))
     yield Case("the library", tuple(map(scenario, NAMES)))
 
 
@@ -179,12 +185,12 @@ def measured(case: Case, reductions: frozenset[Reduction], seconds: float) -> Me
     return Measured(checks, time.process_time() - begun)
 
 
-def main(seconds: float = 5, word: str = "") -> None:
+def main(seconds: float = 5, word: str = "", for_old: float | None = None) -> None:
     """Print the table."""
     print(f"{'':<46}{'by histories':>22}{'by states':>22}{'aim':>8}")
     for case in cases():
         if word in case.name:
-            old, new = (measured(case, how, seconds) for how in (HISTORIES, USUAL))
+            old, new = measured(case, HISTORIES, for_old or seconds), measured(case, USUAL, seconds)
             aim = "" if case.aim is None else f"{case.aim} s"
             print(f"{case.name:<46}{old!s:>22}{new!s:>22}{aim:>8}{_differing(old, new)}", flush=True)
 
@@ -210,4 +216,4 @@ def _kinds(fates: Any, causes: Any) -> tuple[tuple[str, Any], ...]:
 
 
 if __name__ == "__main__":
-    main(*map(float, sys.argv[1:2]), *sys.argv[2:])
+    main(*map(float, sys.argv[1:2]), *sys.argv[2:3], *map(float, sys.argv[3:]))

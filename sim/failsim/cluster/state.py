@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from enum import StrEnum
+from itertools import filterfalse
 
 import msgspec
 from failsim.cluster.network import Link, Loss
@@ -202,9 +203,8 @@ class Cluster(msgspec.Struct, frozen=True):
 
     def listeners(self, node: str) -> tuple[str, ...]:
         """The nodes that take this one for a member, and wait for its heartbeats."""
-        return tuple(
-            other for other in self.plan.nodes if other != node and self.is_active(other) and self.expects(other, node)
-        )
+        expecting = [other for other in self.plan.nodes if other != node and node in self.nodes[other].view.members]
+        return tuple(filter(self.is_active, expecting))
 
     def expects(self, listener: str, node: str) -> bool:
         """Whether the one takes the other for a member."""
@@ -215,8 +215,8 @@ class Cluster(msgspec.Struct, frozen=True):
         active = self.is_active(node)
         if active and not (self.cuts or self.delayed):
             return ()
-        links = (Link(node, other, network) for other in self.listeners(node) for network in self.plan.networks)
-        return tuple(link for link in links if not (active and self.carries(link)))
+        links = [Link(node, other, network) for other in self.listeners(node) for network in self.plan.networks]
+        return tuple(filterfalse(self.carries, links) if active else links)
 
     def outcasts(self, node: str) -> tuple[str, ...]:
         """Those who hear this member of the cluster, and are none of it: they hear that they were put out."""

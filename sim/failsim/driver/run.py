@@ -117,12 +117,16 @@ class Run:
         world.go_on_alone()
         while self.step():
             yield from world.recorder.take()
-        end = self.ends_at()
+        yield from self.end()
+
+    def end(self) -> list[AnyEvent]:
+        """`step` has said False: the events that nobody has taken, and the last."""
+        world, end = self.world, self.ends_at()
         left = (index for index in range(self._own) if index not in world.done)
         unfinished = tuple(_named(self.scenario, index, world.scripts.get(index)) for index in left)
         settle(world)
         world.recorder.emit(events.End, end, None, (), {"reason": "until", "unfinished": unfinished})
-        yield from world.recorder.take()
+        return world.recorder.take()
 
     def ends_at(self) -> int:
         """When the run ends, as far as that is known by now."""

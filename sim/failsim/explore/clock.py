@@ -65,7 +65,8 @@ class Clock:
 
     def _time(self, flight: Flight, length: int) -> None:
         flight.due = self.path.ends(length)  # type: ignore[assignment]
-        self._fresh.append(flight)
+        if not isinstance(length, int) or not length:
+            self._fresh.append(flight)
 
     def land(self, flight: Flight) -> None:
         """A flight has come due."""
@@ -164,7 +165,7 @@ class Clock:
 
     def _timed(self) -> list[Flight]:
         """The flights that have a time, in order."""
-        timed = [flight for flight in self.flights if flight.due is not None and not flight.parked]
+        timed = [flight for flight in self.flights if not flight.parked and flight.due is not None]
         timed.sort(key=in_order)
         return timed
 
@@ -206,6 +207,8 @@ class Clock:
         if len(possible) > 1:
             self.path.before_fork()
         number = self.path.decide([way or () for way in ways], possible)
+        if len(possible) > 1:
+            self.path.after_fork()
         if number == len(timed):
             return []
         first, due = timed[number], dues[number]

@@ -19,11 +19,13 @@ from operator import attrgetter, ge
 from typing import Any
 
 import msgspec
-from failsim.cluster.effects import AwaitBeat, Operation, StartProcess, StopProcess
+from failsim.cluster.effects import Await, AwaitBeat, Operation, Sleep, StartProcess, StopProcess
 from failsim.cluster.group import MoveGroup, OnlineGroup
 from failsim.cluster.membership import HearNode, RenewReservation, TakeGroup, WatchWitness
+from failsim.cluster.reservation import Reservation
 from failsim.cluster.resource import BringOnline, TakeOffline
-from failsim.cluster.state import Cluster
+from failsim.cluster.state import Cluster, Group, Node, Resource, View
+from failsim.cluster.votes import Votes
 from failsim.driver.beats import Beats
 from failsim.driver.databases import AwaitUpdate, Purpose
 from failsim.driver.flights import Flight, Running
@@ -31,6 +33,7 @@ from failsim.driver.node_registries import Flush
 from failsim.driver.playing import Playing
 from failsim.driver.prompt import Asked
 from failsim.driver.run import Run
+from failsim.driver.steps import TakeUp
 from failsim.driver.world import AwaitReply, World
 from failsim.explore.clock import Clock
 from failsim.explore.deaths import may_find_one_dead, may_lose_power
@@ -82,7 +85,15 @@ POLLS = frozenset({"looks_alive", "is_alive"})
 TIMES = frozenset({"at", "stamp", "because"})
 """Fields that do not count: when an event was, and what it followed from."""
 
-PLAIN = frozenset({int, str, bool, bytes, float, type(None)})
+PLAIN = frozenset(
+    {
+        *(int, str, bool, bytes, float, type(None)),
+        *(Node, Group, Resource, View, Votes, Reservation, AwaitBeat, Await, Sleep, TakeUp),
+    }
+)
+"""What counts as it is, and holds no time and no number of an event."""
+
+COLLECTIONS = frozenset({dict, list, tuple, frozenset})
 
 Bounds = tuple[int, ...]
 """The largest difference of each pair of undecided times."""
@@ -184,19 +195,21 @@ class Fingerprints:
         return found if kind in PLAIN else _walk_of(kind)(self, found)
 
     def _dict(self, found: dict[Any, Any]) -> object:
-        return (self._list(found), self._list(found.values())) if found else ()
+        return self._list(found), self._list(found.values())
 
     def _set(self, found: Collection[Any]) -> object:
         return frozenset(self._list(found))
 
     def _list(self, found: Collection[Any]) -> tuple[object, ...]:
-        if not found:
-            return ()
+        if PLAIN.issuperset(map(type, found)):
+            return tuple(found)
         walked: list[object] = []
         for each in found:
             kind: type = type(each)
             if kind in PLAIN:
                 walked.append(each)
+            elif kind in COLLECTIONS and not each:
+                walked.append(())
             else:
                 known = self._frozen.get(id(each))
                 walked.append(_walk_of(kind)(self, each) if known is None else known[1])
@@ -252,7 +265,7 @@ class Fingerprints:
         return (
             self._operation(flight.running),
             walk(flight.effect),
-            None if flight.condition is None else walk(flight.condition),
+            flight.condition,
             None if flight.answer is None else walk(flight.answer),
             walk(flight.length) if flight.due is None or isinstance(flight.effect, MEASURED) else None,
             None if flight.parked or flight.due is None else walk(flight.due),
@@ -325,7 +338,7 @@ class Fingerprints:
         fields = [*_fields(kind)(found)]
         if hasattr(found, "__dict__"):
             left_out = NOT_COUNTED.get(kind, frozenset())
-            fields += [each for name, each in sorted(vars(found).items()) if name not in left_out]
+            fields += map(vars(found).get, sorted(vars(found).keys() - left_out))
         return kind, self._list(fields)
 
 

@@ -169,7 +169,7 @@ class Joined(Search):
         return len(run.world.done), later - self.path.region.zone.bound(0, start)
 
     def _ended(self, run: Run) -> None:
-        self._note_lines(run.finish())
+        self._note_lines(run.end())
         if run.missed:
             return  # a fault that comes after the end is none, and that run is there
         monitor = monitor_of(run.world)

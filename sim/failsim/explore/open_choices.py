@@ -95,6 +95,7 @@ class OpenChoices(Choices):
             picked = self.path.decide([()] * options, possible)
             if picked:
                 self.path.region.picks[name] = picked
+                self.path.after_fork()
         return picked
 
     def between(self, subject: str, low: int, high: int, drawn: int | None = None) -> int:

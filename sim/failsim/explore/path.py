@@ -38,13 +38,15 @@ class Path:
 
     `borders`: an instant at which two things come due by chance has no way of its own; it counts as the border of the
     one order, and of the other. `asleep`: what is due and need not be next, since another path took it first and what
-    has gone on since does not mind; None where nobody keeps that. `forking`: told by `before_fork`.
+    has gone on since does not mind; None where nobody keeps that. `forking`, `worth`: whom `before_fork` tells, and
+    whom `after_fork` asks.
     """
 
-    __slots__ = ("_pending", "asleep", "borders", "forking", "forks", "made", "now", "open", "region", "world")
+    __slots__ = ("_pending", "asleep", "borders", "forking", "forks", "made", "now", "open", "region", "world", "worth")
 
     def __init__(self, *, borders: bool = False) -> None:
         self.forking: Callable[[], None] | None = None
+        self.worth: Callable[[], bool] | None = None
         self.borders = borders
         self.world: World | None = None
         self.asleep: Asleep | None = None
@@ -72,6 +74,11 @@ class Path:
         """The path is about to fork, and no operation is in the middle of anything: the run could be taken up here."""
         if self.forking is not None and not self._pending:
             self.forking()
+
+    def after_fork(self) -> None:
+        """Raise Known unless it is worth while to go on the way that was taken."""
+        if self.worth is not None and not self.worth():
+            raise Known
 
     def decide(self, ways: Sequence[Sequence[Constraint]], possible: Sequence[int] = ()) -> int:
         """Which of some ways, that exclude each other and leave nothing out, the path goes: its number.

@@ -235,10 +235,11 @@ class Search:
 
         try:
             run = self._begin() if mark.run is None else mark.run.copy()
+            path.worth = None if self.worth is None else lambda: self._is_worth(self._state, path.region)
             path.world, path.forking, self._moved = run.world, forking, mark.run is None
             ends = self._comes_to_its_end(run)
         finally:
-            path.forking = None
+            path.forking = path.worth = None
             note()
         return self._ended(run) if ends and not path.region.is_empty else None
 
@@ -252,7 +253,7 @@ class Search:
             hold(self.hopes, world)
             if path.forks > forks:
                 forks, may_meet = path.forks, True
-                if path.region.is_empty or not self._is_worth(self._state, path.region):
+                if path.region.is_empty:
                     return False
             if self._only is not None and len(world.done) > done:  # where little is open, forks are far between
                 done, may_meet = len(world.done), len(world.done) + FEW_STEPS < len(world.steps) or may_meet
@@ -264,7 +265,7 @@ class Search:
 
     def _ended(self, run: Run) -> Leaf | None:
         """The path has come to its end."""
-        history, missed = run.finish(), run.missed
+        history, missed = tuple(run.end()), run.missed
         if Reduction.SYMMETRY in self.reductions and not self.scenario.choices.keys() >= set(missed):
             return None  # a fault that comes after the end is none, and that run is there
         return Leaf(self.path.region, history, missed=missed, monitor=monitor_of(run.world))

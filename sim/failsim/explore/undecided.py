@@ -63,9 +63,10 @@ class Moment:
         terms, constant = self.resolved()
         if not terms:
             return 0, constant
-        if list(terms.values()) != [1]:
+        (variable, times), *others = terms.items()
+        if others or times != 1:
             raise NotExact("a wait begins at a time that is a sum of several drawn ones")
-        return next(iter(terms)), constant
+        return variable, constant
 
     def difference(self) -> tuple[int, int, int]:
         """The sum as `x[i] - x[j] + constant`."""
