@@ -33,7 +33,7 @@ from failsim.driver.node_registries import Flush
 from failsim.driver.playing import Playing
 from failsim.driver.prompt import Asked
 from failsim.driver.run import Run
-from failsim.driver.steps import TakeUp
+from failsim.driver.steps import RunStep, TakeUp
 from failsim.driver.world import AwaitReply, World
 from failsim.explore.clock import Clock
 from failsim.explore.deaths import may_find_one_dead, may_lose_power
@@ -58,7 +58,7 @@ NOT_COUNTED: dict[type, frozenset[str]] = {
             "clock", "running", "saves", "replies", "done", "recorder",  # see `_world`
         }
     ),
-    QuorumDisk: frozenset({"_plan", "files"}),  # the same in all runs of a search; see `_disk`
+    QuorumDisk: frozenset({"_plan", "_done", "files"}),  # the same in all runs of a search; see `_disk`
 }  # fmt: skip
 """Fields that do not count, or are counted by a method of their own."""
 
@@ -89,6 +89,7 @@ PLAIN = frozenset(
     {
         *(int, str, bool, bytes, float, type(None)),
         *(Node, Group, Resource, View, Votes, Reservation, AwaitBeat, Await, Sleep, TakeUp),
+        *(*FORGETFUL, BringOnline, TakeOffline, Flush, RunStep),
     }
 )
 """What counts as it is, and holds no time and no number of an event."""
@@ -235,6 +236,8 @@ class Fingerprints:
     def _operation(self, running: Running) -> int:
         """Its number in this search: of equal ones only one runs at a time."""
         operation = running.operation
+        if type(operation) in PLAIN:
+            return self._operations.setdefault(operation, len(self._operations))
         known = self._frozen.get(id(operation))
         if known is not None:
             return known[1]

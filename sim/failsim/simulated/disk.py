@@ -34,6 +34,7 @@ from failsim.checkpoint.files import (
     carry_out,
 )
 from failsim.checkpoint.image import encode
+from failsim.checkpoint.store import Slot
 from failsim.cluster.plan import ClusterPlan
 from failsim.driver.quorum_disk import QuorumStore
 from failsim.registry import KeyTree, Win32
@@ -45,19 +46,36 @@ class Damaged(msgspec.Struct, frozen=True):
     held: Contents
 
 
-class QuorumDisk(QuorumStore):
-    """The files by folder and name, and what is wrong with the disk."""
+Files = dict[str, dict[str, Contents | Damaged]]
 
-    __slots__ = ("files",)
+
+class Done(msgspec.Struct):
+    """What an operation of the store has answered and left. `then`: what was done to that; None: it only read."""
+
+    arguments: tuple[Any, ...]
+    answer: Any
+    files: Files
+    then: dict[object, Done] | None
+
+
+class QuorumDisk(QuorumStore):
+    """The files by folder and name, and what is wrong with the disk.
+
+    Copies share their files, and what the store has done to them: it does the same to the same files every time.
+    """
+
+    __slots__ = ("_done", "files")
 
     def __init__(self, plan: ClusterPlan) -> None:
         super().__init__(plan)
-        self.files: dict[str, dict[str, Contents | Damaged]] = {"": {}}
+        self.files: Files = {"": {}}
+        self._done: dict[object, Done] | None = None
 
     def copy(self) -> QuorumDisk:
         """An independent disk with the same files and faults."""
         other = QuorumDisk(self._plan)
-        other.files = {folder: dict(files) for folder, files in self.files.items()}
+        self._done = {} if self._done is None else self._done
+        other.files, other._done = self.files, self._done
         other.offline, other.refuses, other.slower = self.offline, self.refuses, self.slower
         other.owner, other.tenure, other.reports = self.owner, self.tenure, list(self.reports)
         other.log = self.log
@@ -65,10 +83,10 @@ class QuorumDisk(QuorumStore):
 
     def ask(self, host: str, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
         """At this instant, and on no node in particular."""
-        return self._run(operation(*arguments))
+        return self._run(operation, arguments)
 
     def look_up(self, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
-        return self._run(operation(*arguments))
+        return self._run(operation, arguments)
 
     def landed(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:
         """A save lands at one instant here: one that was not acknowledged has not landed."""
@@ -83,6 +101,7 @@ class QuorumDisk(QuorumStore):
         if not isinstance(before, Image) or before.damaged:
             return None
         slot = self._slot(checkpoint)
+        self._set_apart()
         files = self.files[slot.folder]
         for name, contents in files.items():
             if isinstance(contents, ImageFile) and (contents.number, contents.version) == (slot.number, before.version):
@@ -94,6 +113,7 @@ class QuorumDisk(QuorumStore):
         found = self.files[""].get(name)
         if found is None or isinstance(found, Damaged):
             return False
+        self._set_apart()
         self.files[""][name] = Damaged(found)
         return True
 
@@ -108,9 +128,24 @@ class QuorumDisk(QuorumStore):
 
     # --- the disk under it --------------------------------------------------------------------------------
 
-    def _run(self, operation: Op[Any]) -> Any:
-        """Carry an operation of the store out, at this instant."""
-        return carry_out(operation, self._perform)
+    def _run(self, operation: Callable[..., Op[Any]], arguments: tuple[Any, ...]) -> Any:
+        """Carry an operation of the store out, at this instant, unless a copy has."""
+        known = self._done
+        if known is None:
+            return carry_out(operation(*arguments), self._perform)
+        same = [each if isinstance(each, (str, Slot)) else id(each) for each in arguments]
+        which = operation, self.offline, self.refuses, *same
+        if which not in known:
+            answer = carry_out(operation(*arguments), self._perform)
+            known[which] = Done(arguments, answer, self.files, {} if self._done is None else None)
+        done = known[which]
+        self.files, self._done = done.files, known if done.then is None else done.then
+        return done.answer
+
+    def _set_apart(self) -> None:
+        """Its files are about to change: those of its copies are not."""
+        if self._done is not None:
+            self.files, self._done = {folder: dict(files) for folder, files in self.files.items()}, None
 
     def _perform(self, effect: Any) -> Any:
         reader = _READERS.get(type(effect))
@@ -120,6 +155,7 @@ class QuorumDisk(QuorumStore):
             return Win32.NOT_READY
         if self.refuses:
             return Win32.WRITE_FAULT
+        self._set_apart()
         return _WRITERS[type(effect)](self, effect)
 
     def _list(self, effect: ListFolder) -> tuple[str, ...]:
