@@ -95,6 +95,24 @@ LIKE_A_COMMAND = re.compile(
 )
 """A program that is not known, with a switch: no sentence begins with a small letter. What it does is asked later."""
 
+_CHANGING = re.compile(
+    r"""(?<![a-z0-9-])(?:
+        reg(?:\.exe)?"?\s+(?:add|delete|import|restore|copy|load|unload)(?=\s+(?:["'%$^<]|\S*[\\.]\w))
+        | regedit(?:\.exe)?(?=\s+[-/]s\s)
+        | cluster(?:\.exe)?(?=\s(?:(?!\scluster\s)[^`|])*?\s/(?:on|off|move|fail|pause|resume|stop|start|evict|add|remove
+            |delete|create|ren|set|pr\w+\s+\w+=))
+        | (?:net|sc)(?:\.exe)?\s+(?:\\\\\S+\s+)?(?:start|stop|pause|config|delete|create)(?=\s+["'%$\w])
+        | (?:shutdown|taskkill|msiexec)(?:\.exe)?(?=\s+[-/]\w)
+        | (?:Add|Clear|Copy|Move|New|Remove|Rename|Restart|Resume|Set|Start|Stop|Suspend|Update)
+            -(?:Cluster|Item|Service|Computer|Process)\w*(?=\s+(?:[-.]\S|["'\u201c$@(\w]))
+        | (?<=\|\s)(?:Clear|Move|Remove|Restart|Resume|Start|Stop|Suspend)-(?:Cluster|Item|Service|Process)\w*
+        | (?:sp|rp|ni|ri)(?=\s+(?:-\w+\s+)?["']?HKLM:)
+        | (?:SetValue|DeleteValue|CreateSubKey|DeleteSubKey\w*)(?=\()
+    )""",
+    re.IGNORECASE | re.VERBOSE,
+)
+"""What changes a registry, a service or the cluster, with something to work on: its name alone is no command."""
+
 _WORDS = (
     "echo rem exit goto call set setlocal endlocal shift pause timeout ping cd pushd popd type del copy title cls if"
     " for try catch finally param function return throw while do else switch"
@@ -113,6 +131,11 @@ _OF_CMD = re.compile(r"%\w+%|>\s*nul\b|\bset\s+\"?\w+=|\berrorlevel\b", re.IGNOR
 def begins(text: str) -> bool:
     """Whether a command begins the text."""
     return COMMAND.match(text.strip().removeprefix("@")) is not None
+
+
+def changing(text: str) -> list[str]:
+    """The names of the commands that change something, wherever they stand in a text."""
+    return [" ".join(name.lower().split()) for name in _CHANGING.findall(text)]
 
 
 def typed(line: str) -> bool:

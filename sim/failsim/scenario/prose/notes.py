@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from typing import NamedTuple
 
 from failsim.history.events import NO_COMMAND
@@ -14,6 +15,7 @@ from failsim.scenario.prose.commands import (
     Instruction,
     Left,
     Said,
+    changing,
 )
 from failsim.scenario.prose.naming import Thing
 from failsim.scenario.prose.page import Page
@@ -41,6 +43,11 @@ _PLACEHOLDER = re.compile(r"\{\{[^{}]*\}\}|(?<=[\\\s\"=])<[A-Za-z][\w -]*>|\[(?:
 _SETS = re.compile(r"\W*[A-Z]\w+\s*[:=]\s*\S+\s*")
 """`Port: 8080`, said to somebody who has the key before him."""
 
+OTHER_CASE = "[for another case: not run]"
+"""What stands behind the heading, the condition and the commands of a plan for a failure."""
+
+UNSURE = "whether the command is to be typed is not known"
+
 
 class Reading(NamedTuple):
     """What is typed or told, in order, and what is taken for talk."""
@@ -53,7 +60,8 @@ class Notes:
     """`where`: the nodes named last; `editor`: what is done in regedit, and whether somebody is `editing` there.
 
     `about`: what was named last; `not_run`: in which plan for a failure the line `at` is; `given`: its conditions.
-    `talk`: what is so by its place.
+    `talk`: what is so by its place. `plan`: the lines that are for a failure beyond doubt, while `not_run`.
+    `heard`: the commands from `at` on that were taken, or excused.
     """
 
     def __init__(self, page: Page, names: Names, tree: KeyTree) -> None:
@@ -68,11 +76,40 @@ class Notes:
         self.given: tuple[Claim, ...] = ()
         self.out: list[Instruction | Left] = []
         self.talk: list[Said] = []
+        self.plan = range(0)
+        self.heard = Counter[str]()
+
+    def account(self, after: int, first: int) -> None:
+        """Name each command from `at` up to this line that nobody took. `first`: what `out` has of these lines.
+
+        Every line comes by here, so no rule of reading can drop a command that changes something.
+        """
+        told = any(type(each) is Left and each.line == self.at + 1 for each in self.out[first:])
+        for at in () if told else range(self.at, after):
+            there = Counter(changing(self.page.at(at)))
+            if there - self.heard:
+                if self.not_run is not None and at in self.plan:
+                    self.aside(at, f"{self.page.step(at)} {OTHER_CASE}")
+                else:
+                    self.out.append(Left(at + 1, self.page.step(at), UNSURE))
+            self.heard -= there
+        self.heard.clear()
+
+    def hear(self, text: str) -> None:
+        """Take the commands in a text as dealt with."""
+        self.heard.update(changing(text))
+
+    def spare(self, at: int, text: str) -> None:
+        """List what is for the case that something fails."""
+        self.hear(text)
+        self.aside(at, f"{text} {OTHER_CASE}")
 
     def take(self, at: int, text: str, nodes: tuple[str, ...] | None = None, *, powershell: bool | None = None) -> None:
         """Take an instruction, unless it is for the case that something fails."""
         text = _SHOWS.sub("", text)
         blank = _PLACEHOLDER.search(text)
+        if self.not_run is None:
+            self.hear(text)
         if self.not_run is None and blank is not None:
             self.out.append(Left(at + 1, text.strip(), f"what stands for {blank[0]} is not known", self.given))
         elif self.not_run is None and text.strip():

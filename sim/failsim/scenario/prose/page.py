@@ -8,9 +8,9 @@ from functools import cached_property, lru_cache
 
 from failsim.scenario.not_here import PROMPT
 from failsim.scenario.outline import Block, outline, within
-from failsim.scenario.prose.commands import COMMAND, begins, typed
+from failsim.scenario.prose.commands import COMMAND, begins, changing, typed
 from failsim.scenario.prose.lines import FENCE, MARK, cells_of, level, lines_of
-from failsim.scenario.prose.terminal import tells
+from failsim.scenario.prose.terminal import echoes, tells
 from failsim.scenario.prose.verbs import instructed
 from failsim.scenario.prose.windows import Editor
 
@@ -74,6 +74,10 @@ class Page:
 
     def is_marked(self, at: int) -> bool:
         return MARK.match(self.lines[at]) is not None
+
+    def is_code(self, at: int) -> bool:
+        """Whether a line is a command, or the fence around some."""
+        return _typed_at(self.at(at)) is not None or FENCE.match(self.at(at)) is not None
 
     def clock(self, at: int) -> int | None:
         """The time of day before a step, in minutes."""
@@ -228,6 +232,9 @@ _THERE = re.compile(r"\bPS HKLM:[^>\n]*>|>\s*(?:cd|chdir|sl|Set-Location|pushd|P
 _HEADS = re.compile(r"\s*\w[\w .-]*(?:\([^)]*\))?\s*:\s*")
 """`DB2 (passive):` above commands."""
 
+_MORE = re.compile(r">>|More\?")
+"""What a shell prints before the rest of a command."""
+
 _IN_BRACKETS = re.compile(r"\s*\([A-Z][^()$|{}]*\)\s*")
 _SHORT = re.compile(r"\s*[A-Z]\w+\b(?!-[A-Z])[^\\/%$={}|<>]*")
 """A line that is no command, misspelt or not: `Ledger down.`"""
@@ -249,6 +256,7 @@ def _is_said(line: str, *, pasted: bool, has_command: bool) -> bool:
     least = 3 if has_command else 6  # what has no command at all is a letter, or a command misspelt
     return bool(
         (has_command and not pasted and _HEADS.fullmatch(line))
+        or (pasted and changing(line) and not (begins(line) or PROMPT.match(line) or echoes(line) or _MORE.match(line)))
         or (FENCE.match(line) or _NAMED.match(line) or re.match(r"##+\s", line))
         or any(begins(cell) or spoken(cell) for cell in cells_of(line))
         or (not (typed(line) or PROMPT.match(line)) and (spoken(line) or any(map(begins, CODE.findall(line)))))

@@ -54,7 +54,8 @@ class Pasted:
             self.notes.where = (find(line.partition(".")[0], self.names.nodes) or OUTSIDE,)
             return at + 1
         changed = self.notes.out[-1] if self.notes.out else None
-        if terminal.UNKNOWN.match(line) and isinstance(changed, Instruction):
+        unknown = terminal.UNKNOWN.match(line)
+        if unknown is not None and isinstance(changed, Instruction) and changed.text.startswith(unknown["name"]):
             self.notes.out.pop()
         elif terminal.refused(line) and isinstance(changed, Instruction) and changes(changed.text):
             self.notes.out.append(Left(changed.line, changed.text, f"it was refused when it was typed: {line}"))
@@ -63,5 +64,7 @@ class Pasted:
             self.notes.out.append(Claim(row + 1, text, NO_COMMAND, thing=thing, state=state, node=owner))
         after = terminal.behind(self.page.lines, at)
         if terminal.refused(line) or (self.page.is_answer(at) and after == at):
-            return at + 1
+            after = at + 1
+        for shown in filter(terminal.echoes, self.page.lines[at:after]):
+            self.notes.hear(shown)
         return after

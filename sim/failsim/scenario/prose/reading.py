@@ -4,6 +4,7 @@ Knows:    numbered steps, bullets, times and tables before a command; fences, in
           "on both nodes", "log on to SQLN2", "repeat this on the other node"; what is done in a window.
 Not run:  what a plan has for the case that it fails ("Rollback", "If the service does not start, ...").
 Told:     an instruction that could change a registry, a service or the cluster and is not understood (`Left`).
+Never:    a command that changes something, outside of a remark, is neither run, told nor listed (`Notes.account`).
 
 A pure function of the text and the cluster's names; it reads English.
 """
@@ -38,6 +39,8 @@ from failsim.scenario.prose.sentences import Sentences
 from failsim.scenario.prose.steps import Steps
 from failsim.scenario.prose.tables import Tables
 from failsim.scenario.prose.talk import Commands
+from failsim.scenario.prose.terminal import echoes
+from failsim.scenario.typed import REMARK
 from failsim.scenario.words import Names, find
 from msgspec.structs import replace
 
@@ -103,9 +106,10 @@ class _Reader:
         """All instructions."""
         at = 0
         while at < len(self.page):
-            self.notes.at = at
+            self.notes.at, first = at, len(self.notes.out)
             fence = FENCE.match(self.page.lines[at])
             at = self.fence(at, fence) if fence is not None else self.one(at)
+            self.notes.account(at, first)
         for file, line in self.files.items():
             if not any(file in each.text.lower() for each in self.notes.out if isinstance(each, Instruction)):
                 self.notes.out.append(Left(line, file, "whether this file is imported, and where, is not known"))
@@ -128,6 +132,8 @@ class _Reader:
                 self.pasted.prompt(number, line)
             elif not prompts or (begins(line) and line.split()[1:2] != [":"]):  # with a colon, it is its error
                 self.notes.take(number, line, powershell=powershell)
+            elif echoes(line) or REMARK.match(line):
+                self.notes.hear(line)
         return end + 1
 
     def one(self, at: int) -> int:
@@ -199,12 +205,13 @@ class _Reader:
         depth = _open(text)
         after = at + 1
         while after < len(self.page):
-            line = self.page.lines[after]
+            line, last = self.page.lines[after], self.notes.out[-1] if self.notes.out else None
             if depth > 0 or self.page.lines[after - 1].rstrip().endswith(("^", " `")):
                 self.notes.take(after, line)
                 depth += _open(line)
-            elif _WRAPPED.match(line) and self.notes.out and isinstance(last := self.notes.out[-1], Instruction):
+            elif _WRAPPED.match(line) and isinstance(last, Instruction) and last.line > at:
                 self.notes.out[-1] = replace(last, text=f"{last.text} {line.strip()}")
+                self.notes.hear(line)
             else:
                 break
             after += 1

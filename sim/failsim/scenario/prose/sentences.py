@@ -12,11 +12,12 @@ from failsim.scenario.prose.commands import (
     Claim,
     Left,
     begins,
+    changing,
 )
 from failsim.scenario.prose.doing import does
 from failsim.scenario.prose.lexicon import words_of
 from failsim.scenario.prose.naming import Thing, tokens
-from failsim.scenario.prose.notes import Notes
+from failsim.scenario.prose.notes import OTHER_CASE, UNSURE, Notes
 from failsim.scenario.prose.page import CODE, spoken
 from failsim.scenario.prose.places import nodes_of
 from failsim.scenario.prose.placing import Placing
@@ -36,10 +37,14 @@ _HYPHENED = re.compile(r"\b(right|double|left)[ -]?click", re.IGNORECASE)
 _EMPHASIS = re.compile(r"\*{1,3}|(?<!\w)_{1,2}(?=\w)|(?<=[\w.])_{1,2}(?!\w)")
 _FORBIDS = re.compile(
     r"\b(?:do not|don't|never|instead of|rather than)\b"
-    r"(?:(?!\b(?:forget|omit|skip|miss|fail|without|before|until|unless|but|just)\b|\s-\s)[^.,;!])*\Z",
+    r"(?:\s+(?:ever|just|simply|try|to|run|running|use|using|type|execute|call|issue|enter|with|the|this|old|command))*"
+    r"(?:(?:\s+(?!and\b|but\b|forget\b)\w+)+\s+(?:with|using|via|by))?[\s:`\"']*(?:n?or[\s`]*)*\Z",
     re.IGNORECASE,
 )
 """What stands before a command that nobody is to type."""
+
+_NOT_YET = re.compile(r"\b(?:before|until|unless|without|yet|except|only|twice|than once)\b", re.IGNORECASE)
+"""What makes of a prohibition the time or the way to do it."""
 
 _ENDS = re.compile(r"(?:[.,;]|\s(?:and|then)\b)+\s+", re.IGNORECASE)
 _ELSEWHERE = re.compile(r"[^`]*\b(?:on|to)\s", re.IGNORECASE)
@@ -53,9 +58,6 @@ _THE_CHANGE = re.compile(
 
 _LEADS = words_of("follows following below this these run type use undo roll rollback revert restore back")
 """Words with which a sentence points to the commands below it."""
-
-OTHER_CASE = "[for another case: not run]"
-"""What stands behind the heading or the condition of a plan for a failure."""
 
 _BACK_OUT = re.compile(
     r"\W*(?:\d[\d.]*\s+)?(?:roll[- ]?back|back[- ]?out|fall[- ]?back|undo|troubleshooting"
@@ -84,14 +86,18 @@ _IN_CASE = re.compile(
     r"|errors?|wrong|problems?|trouble|not|cannot|can't|doesn't|undo|roll)\b",
     re.IGNORECASE,
 )
+_FAILURE = re.compile(
+    r"[^,:`]*(?:\b(?:fail(?!\w*[\s-]*over)\w*|errors?|wrong|problems?|trouble|undo|roll)"
+    r"|(?:not|n't)\s+(?:\w+\s+)?(?:start|come|work|respond|answer|connect|succe|help|reach|recover)\w*(?<!working))\b"
+    r"|.*\b(?:undo|revert|roll[- ]?back|back[- ]?out)\b",
+    re.IGNORECASE,
+)
+"""A case that does not come about while all goes well, unlike `if it is not set`."""
+
+_NO_PLAN = re.compile(r"[^:]*:\W*(?:none|no|not|nothing|n/a)\b", re.IGNORECASE)
 _SYMPTOMS = re.compile(r"[#\s]*(?:symptoms?|causes?)\W*", re.IGNORECASE)
 """The heading of a part that has nobody do anything."""
 
-_DOES = re.compile(
-    r"\breg(?:\.exe)?\s+(?:add|delete|import)\s+\S*\\"
-    r"|\b(?:Stop|Start|Move|Suspend|Resume|Restart|Set|New|Remove|Add)-(?:Cluster|Item|Service|Computer)\w*\s+[-'\"$\w]"
-)
-UNSURE = "whether the command is to be typed is not known"
 _OPTION = re.compile(r"\W*(?:option|alternative|variant|possibility)\s+(?:[A-Z]|\d)\b\W*", re.IGNORECASE)
 """What is done in one of several ways."""
 
@@ -131,7 +137,7 @@ class Sentences:
         text = self.condition(at, _HYPHENED.sub(r"\1-click", text))
         plain = _EMPHASIS.sub("", text)
         if self.begins_a_plan(at, plain):
-            self.notes.aside(at, f"{plain} {OTHER_CASE}")
+            self.notes.spare(at, plain)
             return
         if _OPTION.match(plain):
             self.notes.leave(at, "which of the ways is taken is not known")
@@ -155,7 +161,7 @@ class Sentences:
             self.notes.aside(at, plain)
         elif LIKE_A_COMMAND.match(plain):
             self.notes.take(at, plain)
-        elif _DOES.search(plain):
+        elif changing(plain):
             self.notes.out.append(Left(at + 1, plain.strip(), UNSURE, self.notes.given))
         else:
             self.steps.window(at, plain)
@@ -168,12 +174,28 @@ class Sentences:
         one_step = self.page.is_marked(at) and re.search(r":\s*\w.*[^:\s]\s*\Z", text) is not None
         self.notes.not_run = "step" if not heading and (one_step or self.page.is_in_a_form(at)) else "section"
         self.plan_end = self.page.end_of(at)
+        self.notes.plan = range(at, self.sure_end(at, text))
         return True
+
+    def sure_end(self, at: int, text: str) -> int:
+        """The line from which on a command may be part of the change again, behind the heading of a plan."""
+        if _NO_PLAN.match(text):
+            return at
+        if self.page.is_marked(at):
+            return self.plan_end
+        if self.page.is_marked_heading(at) or not re.search(r":\s*\w.*[^:\s]\s*\Z", text):
+            return len(self.page)
+        apart = (line for line in range(at + 1, len(self.page)) if self.page.at(line) and not self.page.at(line - 1))
+        return next((line for line in apart if not self.page.is_code(line)), len(self.page))
 
     def in_case(self, at: int, text: str) -> None:
         """Take a sentence for the case that something fails, and with it the commands below, if it leads to them."""
         case, *others = re.split(r"(?<=[.!;])\s+", text)
         self.notes.aside(at, f"{case} {OTHER_CASE}")
+        fails = _FAILURE.match(case) is not None
+        self.notes.plan = range(at + 1, len(self.page) if fails else at)
+        if fails:
+            self.notes.hear(case)
         for part in others:
             self.notes.doubt(at, part, "")
         words = re.findall(r"[a-z]+", text.split(",", 1)[-1].lower())
@@ -205,9 +227,12 @@ class Sentences:
                 self.notes.take(at, code)
             if len(self.notes.where) > 1:  # `on both nodes run ...` says it of this command
                 self.notes.where = before
-        elif all(_FORBIDS.search(CODE.sub("", plain.partition(code)[0])) for code in codes):
+        elif not _NOT_YET.search(plain) and all(
+            _FORBIDS.search(CODE.sub("", plain.partition(code)[0])) for code in codes
+        ):
             for part in around:
                 self.notes.doubt(at, _FORBIDS.sub("", part.rstrip(" .!")), "")
+            self.notes.hear("\n".join(codes))
             self.notes.aside(at, plain)
         else:
             self.notes.out.append(Left(at + 1, plain.strip(), UNSURE))

@@ -60,7 +60,7 @@ _REFUSED = re.compile(
     r"|Requested registry access is not allowed|Couldn't access|The system cannot find)",
     re.IGNORECASE,
 )
-UNKNOWN = re.compile(r".* : The term .* is not recognized|'.*' is not recognized as an internal", re.IGNORECASE)
+UNKNOWN = re.compile(r"(?:.* : The term )?'(?P<name>.*)' is not recognized", re.IGNORECASE)
 """What was typed is no command, as whoever typed it has read."""
 _OWNERS, _STATES = words_of("ownernode node"), words_of("state status")
 _THINGS = {"group": "Group", "resource": "Resource", "node": "Node"}
@@ -96,6 +96,11 @@ def session(typed: str) -> str:
 def refused(line: str) -> bool:
     """Whether a line says that a command has failed."""
     return _REFUSED.match(line) is not None or _TROUBLE.fullmatch(line) is not None
+
+
+def echoes(line: str) -> bool:
+    """Whether a line is part of an error, which may show the command again."""
+    return refused(line) or _IN_TROUBLE.match(line) is not None
 
 
 def behind(lines: Sequence[str], at: int) -> int:
