@@ -405,6 +405,15 @@ $there = New-PSSession SCAN2
 Invoke-Command -Session $there { Set-Location HKLM:\SOFTWARE\Lumen }
 Invoke-Command -Session $there { Set-ItemProperty .\Scan Depth 8 }
 """),
+    Procedure("job-location.ps1", MAIL, {}, 3, "a job has not gone to the key where its caller is", r"""
+Set-Location HKLM:\SOFTWARE\Corvin
+Start-Job { Set-ItemProperty .\Relay Port 587 } | Wait-Job
+"""),
+    Procedure("job-environment.ps1", MAIL, {3: "kept"}, 0, "a job gets a copy of the environment", r"""
+$env:KEY = 'HKLM:\SOFTWARE\Corvin\Relay'
+Start-Job { $env:KEY = 'HKLM:\SOFTWARE\Corvin\Common' } | Wait-Job
+Start-Job { Set-ItemProperty $env:KEY Port 587 } | Wait-Job
+"""),
     Procedure("drained.ps1", MAIL, {2: "lost"}, 1, "the role has left, and comes back with its own value", r"""
 Suspend-ClusterNode -Name POST1 -Drain -Wait | Out-Null
 Set-ItemProperty HKLM:\SOFTWARE\Corvin\Relay -Name Port -Value 587

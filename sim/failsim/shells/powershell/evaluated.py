@@ -13,7 +13,7 @@ from typing import Any
 from failsim.shells.powershell import files, remote
 from failsim.shells.powershell.binding import cmdlet
 from failsim.shells.powershell.compiling import Compiler
-from failsim.shells.powershell.frames import Stage, Then
+from failsim.shells.powershell.frames import Process, Stage, Then
 from failsim.shells.powershell.parameters import bind_parameters
 from failsim.shells.powershell.programs import pass_over
 from failsim.shells.powershell.reading import read
@@ -108,7 +108,9 @@ def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
     )
     scope = remote.apart(shell)
     bind_parameters(scope, found.code, [] if given is None else list(each(given)), {})
-    shell.call(found.code, scope, output)
+    process = Process()
+    process.environment.update(shell.process.environment)
+    shell.call(found.code, scope, output).process = process
 
 
 def _of_job(shell: Shell, stage: Stage, item: Any) -> None:
