@@ -293,6 +293,25 @@ def test_findings_are_there_for_editors_and_ci(capsys: pytest.CaptureFixture[str
     assert (result["ruleId"], place["region"]["startLine"]) == ("lost", 3)
 
 
+def test_findings_of_every_schedule_have_the_format_as_well(capsys, tmp_path):
+    file = tmp_path / "change.txt"
+    file.write_text(f"reg add {SPOOLER} /v Port /t REG_DWORD /d 8080 /f\n", encoding="utf-8")
+    checked = (str(file), *ONLINE, "--check", "--format")
+    assert called(capsys, *checked, "lines")[:2] == (0, "")
+    for more in (("--pace", "0s-1min"), ("--disturbed",)):
+        status, out, _ = called(capsys, *checked, "lines", *more)
+        assert (status, {line.partition(": ")[0] for line in out.splitlines()}) == (1, {f"{file}:1:1"})
+    file.write_text("1. Get-ClusterGroup\n2. Run setup.exe\n", encoding="utf-8")
+    status, out, _ = called(capsys, *checked, "sarif")
+    assert (status, [each["ruleId"] for each in json.loads(out)["runs"][0]["results"]]) == (3, ["not-run"])
+
+
+def test_a_text_is_corrected_for_the_policy_that_is_given(capsys, change):
+    merging = (change, *ONLINE, "--policy", "merge")
+    assert called(capsys, *merging)[0] == 0
+    assert called(capsys, *merging, "--fix")[:2] == (0, Path(change).read_text(encoding="utf-8"))
+
+
 def test_a_page_shows_it_to_whoever_approves_it(
     capsys: pytest.CaptureFixture[str], change: str, tmp_path: Path
 ) -> None:

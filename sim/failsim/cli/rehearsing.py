@@ -25,7 +25,7 @@ from failsim.explore.search import AT_MOST
 from failsim.judge.doubts import of_another_cluster
 from failsim.judge.verdict import Verdict
 from failsim.report.check import show_check, show_disturbed
-from failsim.report.findings import NOT_RUN, WARNING, as_lines, as_sarif, findings
+from failsim.report.findings import NOT_RUN, WARNING, Finding, as_lines, as_sarif, findings, of_schedules
 from failsim.report.page.procedure import procedure_page
 from failsim.report.runbook import show_runbook
 from failsim.report.talk import show_talk, talk_as_json, talk_as_lines
@@ -128,7 +128,7 @@ def runbook(
                 return search_all(found, policy, None, at_most or AT_MOST, jobs or 1, within)
 
             with runs_of(under):
-                return _fix(file, under, text, on, None if every else pace, explored if every else None)
+                return _fix(file, under, text, on, None if every else pace, policy, explored if every else None)
         with runs_of(under):
             found = api.runbook(file, under, text=text, on=on, pace=pace)
     except ScenarioError as error:
@@ -146,7 +146,7 @@ def runbook(
         if not any(each is not None and each.interrupted for each in (result, *meanwhile.values())):
             meanwhile[what] = search_all(other, *how, since=begun)  # --within is the time of the whole call
     if result is not None and page is None:
-        return _tell(file, found, result, meanwhile, as_json=as_json)
+        return _tell(file, found, result, meanwhile, form, as_json=as_json)
     verdict = api.run(found, seed=seed, policy=policy)
     verdict.file = file
     talk = taken_for_talk(found)
@@ -155,24 +155,35 @@ def runbook(
         better = None
         if status([verdict]) == 1:
             with runs_of(under):
-                made, then = corrected(given, lambda other: api.runbook(file, under, text=other, on=on, pace=pace))
+                made, then = corrected(
+                    given, lambda other: api.runbook(file, under, text=other, on=on, pace=pace), policy
+                )
             better = made if status([then]) == 0 else None
         shown = procedure_page(verdict, given, better, _rests_on(under, pace, file, result), talk)
         write(page, shown.encode("utf-8", "surrogatepass"))
     if result is not None:
-        return _tell(file, found, result, meanwhile, as_json=as_json)
-    for line in talk_as_lines(talk, file) if form is not None else ():
-        note(line)  # no finding: a CI may fail on any
-    if form == "lines":
-        for line in as_lines(verdict):
-            click.echo(line)
-    elif form == "sarif":
-        click.echo(json.dumps(as_sarif(verdict), indent=2))
+        return _tell(file, found, result, meanwhile, form, as_json=as_json)
+    if form is not None:
+        _print_findings(list(findings(verdict)), file, talk, form)
     elif as_json:
         print_json([{**verdict.to_json(), **talk_as_json(talk)}])
     else:
         show_runbook(verdict, console(), talk)
     return status([verdict])
+
+
+def _print_findings(found: list[Finding], file: str, talk: dict[int, str], form: str) -> None:
+    for line in talk_as_lines(talk, file):
+        note(line)  # no finding: a CI may fail on any
+    for line in as_lines(found, file) if form == "lines" else [json.dumps(as_sarif(found, file), indent=2)]:
+        click.echo(line)
+
+
+def _shortest(result: Check) -> Iterator[Verdict]:
+    """The shortest run to each failure, and to each fate of a write."""
+    fates = (shown for writes in result.writes.values() for shown in writes.fates.values())
+    for token in dict.fromkeys(shown.replay for shown in (*result.failing.values(), *fates)):
+        yield api.replay(token, result.scenario)
 
 
 def _given(file: str, text: bytes | None) -> str:
@@ -209,6 +220,7 @@ def _fix(
     text: bytes | None,
     on: str | None,
     pace: str | None,
+    policy: Policy | None,
     explored: Callable[[str], Check] | None,
 ) -> int:
     """Print the corrected text; where it is none, or nobody knows, its first line says so, and the status.
@@ -220,7 +232,7 @@ def _fix(
     def rehearse(other: str) -> Scenario:
         return api.runbook(file, cluster, text=other, on=on, pace=pace)
 
-    made, verdict = corrected(_MARKED.sub("", given.replace("\r\n", "\n")), rehearse)
+    made, verdict = corrected(_MARKED.sub("", given.replace("\r\n", "\n")), rehearse, policy)
     said, ending, told = _left(verdict), status([verdict]), list[str]()
     if explored is not None and not said:
         result = explored(made)
@@ -230,10 +242,9 @@ def _fix(
             told = [f"proved: it loses nothing, in any of {result.schedules:,} schedules"]
     if said:
         made = f"{_SIGNS[shell_of(rehearse(made))]} {said}\n{made}"
-        verdict = api.run(rehearse(made))  # whose lines are those of the text as it is printed
+        verdict = api.run(rehearse(made), policy=policy)  # whose lines are those of the text as it is printed
     click.echo(made.replace("\n", "\r\n") if "\r\n" in given else made, nl=not made.endswith("\n"))
-    verdict.file = file
-    for line in (*talk_as_lines(taken_for_talk(rehearse(made)), file), *as_lines(verdict), *told):
+    for line in (*talk_as_lines(taken_for_talk(rehearse(made)), file), *as_lines(findings(verdict), file), *told):
         note(line)
     keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values()) if made != given else ()
     for other in dict.fromkeys(of_another_cluster(verdict.begin, key) for key in keys):
@@ -260,12 +271,18 @@ def _write(name: str, scenario: Scenario) -> None:
     write(name, scenario.text.encode("utf-8", "surrogatepass"))
 
 
-def _tell(name: str, scenario: Scenario, result: Check, meanwhile: dict[str, Check], *, as_json: bool) -> int:
+def _tell(
+    name: str, scenario: Scenario, result: Check, meanwhile: dict[str, Check], form: str | None, *, as_json: bool
+) -> int:
     """Show what all schedules come to, and those in which something disturbs the change."""
     talk = taken_for_talk(scenario)
     document = {**result.to_json(), "file": name, **talk_as_json(talk)}
     others = {what: other.to_json() for what, other in meanwhile.items()}
-    if as_json:
+    results = [result, *meanwhile.values()]
+    if form is not None:
+        runs = (run for each in results if each is result or each.failing for run in _shortest(each))
+        _print_findings(of_schedules(runs, (line for each in results for line in each.left)), name, talk, form)
+    elif as_json:
         print_json([{**document, **({"disturbed": others} if others else {})}])
     else:
         bounds = document["bounds"]
@@ -274,7 +291,6 @@ def _tell(name: str, scenario: Scenario, result: Check, meanwhile: dict[str, Che
         if others:
             show_disturbed(others, console())
         show_talk(talk, console())
-    results = [result, *meanwhile.values()]
     if results[-1].interrupted:
         return interrupted(name, results[-1])
     passed = [each.passed for each in results]

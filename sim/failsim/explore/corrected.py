@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from itertools import islice
 
+from failsim.checkpoint.policy import Policy
 from failsim.explore.replay import tell
 from failsim.history import events
 from failsim.history.events import Change
@@ -45,11 +46,11 @@ Rehearse = Callable[[str], Scenario]
 """The scenario of a text; raises ScenarioError."""
 
 
-def corrected(text: str, rehearse: Rehearse) -> tuple[str, Verdict]:
+def corrected(text: str, rehearse: Rehearse, policy: Policy | None = None) -> tuple[str, Verdict]:
     """The text of which the fewest writes do not survive, the smallest change first, and what becomes of them."""
     scenario = rehearse(text)
     shell = shell_of(scenario)
-    first = _run(scenario)
+    first = _run(scenario, policy)
     best = text, first
     seen, left = {text}, EFFORT
 
@@ -65,7 +66,7 @@ def corrected(text: str, rehearse: Rehearse) -> tuple[str, Verdict]:
                 seen.add(other)
                 left -= len(first.history)
                 with suppress(ScenarioError):
-                    found = _run(rehearse(other))
+                    found = _run(rehearse(other), policy)
                     if all(each(found, first) for each in KEEPS):
                         yield other, found
 
@@ -95,8 +96,8 @@ def shell_of(scenario: Scenario) -> str:
     return next((step.act.shell for step in scenario.steps if isinstance(step.act, Script)), "prose")
 
 
-def _run(scenario: Scenario) -> Verdict:
-    told = tell(scenario)
+def _run(scenario: Scenario, policy: Policy | None) -> Verdict:
+    told = tell(scenario, policy=policy)
     return Verdict(told.history, monitor=told.monitor)
 
 
