@@ -7,6 +7,7 @@ said to hold it may the status be 0. More seeds: `python -m tests.scenario.test_
 from __future__ import annotations
 
 import random
+import re
 import sys
 from functools import cache
 
@@ -17,7 +18,10 @@ from failsim.scenario.scripted import is_script, taken_for_talk
 
 from tests.shells.procedures import PROCEDURES
 
-TICKETS = [each for each in PROCEDURES if each.status == 0 and not is_script(each.file)]
+BRANCH = re.compile(r"^(?:If|Otherwise)\b.*:$", re.MULTILINE)
+"""Below it a command is rightly not run, where the cluster is otherwise."""
+
+TICKETS = [each for each in PROCEDURES if not (each.status or is_script(each.file) or BRANCH.search(each.text))]
 COMMANDS = (
     r"reg add \\NODE\HKLM\SOFTWARE\Planted /v Seed /d 1 /f",
     r'REG.EXE ADD "\\NODE\HKLM\SOFTWARE\Planted" /v Seed /d 1 /f',
@@ -50,7 +54,10 @@ def dropped(seed: int) -> str:
     plan = min((line - 1 for line, said in talk.items() if "for another case" in said), default=len(lines))
     command = draw.choice(COMMANDS).replace("NODE", cluster.cluster.nodes[-1])
     at = draw.randint(0, len(lines))
-    text = "\n".join([*lines[:at], WRAPPINGS[seed % len(WRAPPINGS)].replace("@", command), *lines[at:]])
+    wrapping = WRAPPINGS[seed % len(WRAPPINGS)]
+    if sum("```" in line or "{code" in line for line in lines[:at]) % 2 and wrapping[0] in '#"':
+        wrapping = "@"  # in a script those are a remark and a string
+    text = "\n".join([*lines[:at], wrapping.replace("@", command), *lines[at:]])
     try:
         scenario = failsim.runbook(ticket.file, cluster, text=text, on=ticket.on)
     except failsim.ScenarioError:

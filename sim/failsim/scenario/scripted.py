@@ -49,7 +49,7 @@ def procedure(data: bytes, file: str, cluster: Scenario, *, on: str | None, pace
     text, around = (
         text_of(data, file),
         Surroundings(
-            names_of(cluster.cluster), cluster.cluster.nodes[0], {}, cluster.machines[cluster.cluster.nodes[0]]
+            names_of(cluster.cluster), on or cluster.cluster.nodes[0], {}, cluster.machines[cluster.cluster.nodes[0]]
         ),
     )
     if re.search(r"^scenario:\s", text, re.MULTILINE):

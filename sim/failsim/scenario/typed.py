@@ -19,7 +19,8 @@ REMARK = re.compile(r"\s*(?:@?rem\b|::|#|//\s)", re.IGNORECASE)
 
 LEAVES = ("exit", "exit-pssession")
 SESSION = re.compile(
-    r"(?:Enter-PSSession|etsn)\s+(?:-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"'-][^\s\"']*).*", re.IGNORECASE
+    r"(?:Enter-PSSession|etsn)\s+(?:[^;|]*?-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"'-][^\s\"']*).*",
+    re.IGNORECASE,
 )
 """What has the lines after it typed on another node, until one of LEAVES."""
 

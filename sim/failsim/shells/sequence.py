@@ -22,11 +22,13 @@ from failsim.scenario.command import Shell as Tool
 from failsim.scenario.prose.attached import attached
 from failsim.scenario.prose.commands import Claim, Instruction, Left, is_powershell
 from failsim.scenario.prose.naming import Thing
-from failsim.scenario.prose.page import RESTARTS
+from failsim.scenario.prose.page import RESTARTS, page_of
 from failsim.scenario.prose.places import OWNER
+from failsim.scenario.prose.placing import doubted
 from failsim.scenario.prose.reading import read
+from failsim.scenario.prose.terminal import session
 from failsim.scenario.typed import LEAVES, SESSION, as_in_a_file
-from failsim.scenario.words import Names
+from failsim.scenario.words import Names, find
 from failsim.shells.disks import Disks
 from failsim.shells.machine import Answer, Ask, End, Enter, Look, Machine, PassOver, Pause, Say
 from failsim.shells.starting import start
@@ -244,7 +246,8 @@ def prose(text: str, surroundings: Surroundings) -> Sequence | None:
     found = read(text, surroundings.names, surroundings.registry or EMPTY, lines)
     if found is None:
         return None
-    parts = tuple(_parts(_in_sessions(found, text)))
+    placed = _in_sessions(found, text, surroundings.names)
+    parts = tuple(_parts(doubted(placed, page_of(text), surroundings.names, surroundings.node)))
     for part in parts:
         if isinstance(part, Part):
             started(part, surroundings)
@@ -261,19 +264,23 @@ _LEFT = re.compile(r"^[\s>*|`\d.)-]*(?:exit|Exit-PSSession)[\s|`.]*$", re.IGNORE
 """A line that leaves a session, whatever stands around it."""
 
 
-def _in_sessions(found: Iterable[Instruction | Left], text: str) -> Iterator[Instruction | Left]:
-    """The instructions; between `Enter-PSSession NODE2` and `exit` they are typed there."""
+def _in_sessions(found: Iterable[Instruction | Left], text: str, names: Names) -> Iterator[Instruction | Left]:
+    """The instructions; between `Enter-PSSession NODE2` and `exit` they are typed there, unless they say where."""
     exits = [text.count("\n", 0, left.end()) + 1 for left in _LEFT.finditer(text)]
     there: tuple[str, ...] = ()
-    until = 0
+    until, outside = 0, there
     for each in found:
         typed = each.text.strip() if isinstance(each, Instruction) else ""
-        opens = SESSION.fullmatch(typed)
-        if opens is not None:
-            there = (opens["nodes"].partition(".")[0],)
+        opens = SESSION.fullmatch(session(typed))
+        if opens is not None and isinstance(each, Instruction):
+            outside = each.nodes
+            node = find(opens["nodes"].partition(".")[0], names.nodes)
+            there = (node or opens["nodes"],)
+            if node is None:
+                yield Left(each.line, typed, "to which node it leads is not known")
             until = next((line for line in exits if line > each.line), text.count("\n") + 2)
         elif not there or typed.lower() not in LEAVES:
-            inside = there and each.line < until and isinstance(each, Instruction)
+            inside = there and each.line < until and isinstance(each, Instruction) and each.nodes in ((), outside)
             yield replace(each, nodes=there) if inside else each
 
 

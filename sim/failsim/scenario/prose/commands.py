@@ -99,12 +99,13 @@ _CHANGING = re.compile(
     r"""(?<![a-z0-9-])(?:
         reg(?:\.exe)?"?\s+(?:add|delete|import|restore|copy|load|unload)(?=\s+(?:["'%$^<]|\S*[\\.]\w))
         | regedit(?:\.exe)?(?=\s+[-/]s\s)
-        | cluster(?:\.exe)?(?=\s(?:(?!\scluster\s)[^`|])*?\s/(?:on|off|move|fail|pause|resume|stop|start|evict|add|remove
-            |delete|create|ren|set|pr\w+\s+\w+=))
+        | cluster(?:\.exe)?(?=\s(?:(?!\scluster\s)[^`|])*?\s/(?:on|off|move|fail|pause|resume|stop|start|evict|add
+            |remove|delete|create|ren|set|pr\w+\s+\w+=))
         | (?:net|sc)(?:\.exe)?\s+(?:\\\\\S+\s+)?(?:start|stop|pause|config|delete|create)(?=\s+["'%$\w])
         | (?:shutdown|taskkill|msiexec)(?:\.exe)?(?=\s+[-/]\w)
         | (?:Add|Clear|Copy|Move|New|Remove|Rename|Restart|Resume|Set|Start|Stop|Suspend|Update)
-            -(?:Cluster|Item|Service|Computer|Process)\w*(?=\s+(?:[-.]\S|["'\u201c$@(\w]))
+            -(?:Cluster|Item|Service|Computer|Process)\w*
+            (?!\s+(?:on|in|to|for|with|and|or|is|was|does|will|cmdlet|command|needed|required)\b(?!-))(?=\s+(?:[-.]\S|["'\u201c$@(\w]))
         | (?<=\|\s)(?:Clear|Move|Remove|Restart|Resume|Start|Stop|Suspend)-(?:Cluster|Item|Service|Process)\w*
         | (?:sp|rp|ni|ri)(?=\s+(?:-\w+\s+)?["']?HKLM:)
         | (?:SetValue|DeleteValue|CreateSubKey|DeleteSubKey\w*)(?=\()

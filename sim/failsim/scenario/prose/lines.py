@@ -43,7 +43,7 @@ _REMARK = re.compile(rf"{_ITEM}(?://(?!\S*/)|rem\b|<!--.*-->\s*\Z|#(?=[A-Za-z]))
 _HASH = re.compile(rf"{_ITEM}#\s+(?P<rest>\S.*)")
 
 
-_PLACED = re.compile(
+PLACED = re.compile(
     rf"{_ITEM}(?://|::|rem\b|<!--|[#=]+)\s*(?:(?:now|then|run|type|log|connect|rdp|on|at|to|node|server|host)\W+)*"
     r"(?P<node>[A-Za-z][\w-]*\d[\w-]*)\W*",
     re.IGNORECASE,
@@ -72,7 +72,7 @@ def _without_remarks(lines: list[str]) -> list[str]:
     for line in lines:
         fence = FENCE.match(line) is not None
         remark = _REMARK.match(line) or (hashes and _HASH.match(line))
-        placed = _PLACED.fullmatch(line)
+        placed = PLACED.fullmatch(line)
         found.append(line if inside else f"On {placed['node']}:" if placed else "" if remark else line)
         inside = inside is not fence
     return found

@@ -17,9 +17,10 @@ from failsim.scenario.prose.commands import (
     Said,
     changing,
 )
+from failsim.scenario.prose.doing import does
 from failsim.scenario.prose.naming import Thing
 from failsim.scenario.prose.page import Page
-from failsim.scenario.prose.places import ANY, OUTSIDE, only_says_where
+from failsim.scenario.prose.places import ANY, OUTSIDE, by_role, only_says_where
 from failsim.scenario.prose.talk import is_talk
 from failsim.scenario.prose.windows import Editor
 from failsim.scenario.words import Names
@@ -27,7 +28,7 @@ from failsim.scenario.words import Names
 _SHOWS = re.compile(r"(?<=\S)\s+(?:->|=>|\u2192)\s[^\"']*\Z")
 """What a plan expects behind a command: `reg query ... -> 104`."""
 
-_EDITS = re.compile(
+EDITS = re.compile(
     r"\s*(?:reg(?:\.exe)?\s+(?:add|delete|import|restore|copy)\s+(?!\"?\\\\)|(?:Set|New|Remove|Rename|Clear)-Item)",
     re.IGNORECASE,
 )
@@ -114,11 +115,18 @@ class Notes:
             self.out.append(Left(at + 1, text.strip(), f"what stands for {blank[0]} is not known", self.given))
         elif self.not_run is None and text.strip():
             where = self.where if nodes is None else nodes
-            if where in ((ANY,), (OUTSIDE,)) and _EDITS.match(text):
+            if where in ((ANY,), (OUTSIDE,)) and EDITS.match(text):
                 self.leave(at, _WHERE[where[0]])
                 if where == (OUTSIDE,):
                     return
+            elif EDITS.match(text) and not set(where) <= set(self.names.nodes) and self.has_moved(at):
+                self.leave(at, "the role has moved since its node was named: on which that is typed is not known")
             self.out.append(Instruction(at + 1, text.rstrip(), where, powershell, self.given))
+
+    def has_moved(self, at: int) -> bool:
+        """Whether a role has moved since a node was last called the active or the passive one."""
+        moves = [each.line for each in self.out if isinstance(each, Instruction) and does("move", each.text)]
+        return moves != [] and not any(map(by_role, self.page.lines[moves[-1] - 1 : at + 1]))
 
     def leave(self, at: int, why: str) -> None:
         """Name a line that is not run."""
@@ -164,6 +172,10 @@ class Notes:
                 said = each.clause.strip()
                 of = "" if each.text.strip(" .") == said.strip(" .") else f"'{said}': "
                 steps.append(Left(each.line, each.text, f"{of}{each.why}", each.given))
+        if not changing(every):  # there is nothing to back out of
+            spared = [each for each in talk if each.clause.endswith(OTHER_CASE) and changing(each.clause)]
+            steps += [Left(each.line, each.text, UNSURE) for each in spared]
+            talk = [each for each in talk if each not in spared]
         return Reading(steps, sorted(talk, key=lambda each: each.line))
 
     @property
@@ -174,4 +186,4 @@ class Notes:
 
 def changes(command: str) -> bool:
     """Whether a command does something to a registry or to the cluster."""
-    return done(command) or _EDITS.match(command) is not None
+    return done(command) or EDITS.match(command) is not None

@@ -112,8 +112,8 @@ class Page:
 
     def is_title(self, at: int) -> bool:
         """Whether a line is a heading, or the first of the text with nothing below it."""
-        said, more = self.at(at), any(line.strip() for line in self.lines[at + 1 :])
-        alone = self.is_first(at) and more and not self.at(at + 1) and not self.is_marked(at)
+        said, first = self.at(at), self.is_first(at)
+        alone = first and any(map(str.strip, self.lines[at + 1 :])) and not self.at(at + 1) and not self.is_marked(at)
         return self.is_marked_heading(at) or (alone and not said.endswith((".", ",")))
 
     def begins_a_part(self, at: int) -> bool:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
+from itertools import pairwise
 
 from failsim.scenario.prose.fields import is_label
 from failsim.scenario.prose.lexicon import words_of
-from failsim.scenario.prose.naming import Thing, tokens
+from failsim.scenario.prose.naming import Thing, parts_of, tokens
 from failsim.scenario.prose.verbs import VERBS
 from failsim.scenario.words import Names, find
 
@@ -40,6 +41,13 @@ _FIRST = re.compile(
 )
 """What a sentence says before it says where: `Once it is online, log on to DB2`."""
 
+_CHECKED = re.compile(
+    r"\b(?:(?:make sure|ensure)|(?:check|confirm|verify|note)\s+(?:that|whether|the))\s(?![^,:]*\b(?:you|we|to)\b)"
+    r"(?=[^,:]*\b(?:is|are|runs|owns|hosts|has)\b)[^,:]*",
+    re.IGNORECASE,
+)
+"""`Make sure the role is on DB1` takes nobody there."""
+
 _USUALLY = re.compile(r"\b(?:normally|usually)\s+[\w-]+", re.IGNORECASE)
 """`The active node (normally DB1)` is the active one, whichever that is."""
 
@@ -52,8 +60,8 @@ _ALL = re.compile(
     re.IGNORECASE,
 )
 _OWNER = re.compile(
-    rf"\b(?:active|owning|owner|current|primary)\s+(?:{_MACHINE}|owner|one)\b"
-    r"|\bowner\s?node\b|\b(?:shown|listed|named|displayed|given)\s+(?:there\s+)?(?:as|under|in|at|by)\b.*\bowner"
+    rf"(?<!non-)\b(?:active|owning|owner|current|primary)\s+(?:{_MACHINE}|owner|one)\b"
+    r"|(?<!non-)\bowner\s?node\b|\b(?:shown|listed|named|displayed|given)\s+(?:there\s+)?(?:as|under|in|at|by)\b.*\bowner"
     rf"|{_MACHINE}\s+(?:(?:that|which)\s+)?(?:currently\s+)?(?:owns|hosts|runs|has|owning|hosting|running)\b"
     rf"|\bowner\s+of\s+(?:the\s+)?(?:[\w-]+\s+){{0,3}}(?:role|group|service|resource|instance)\b"
     rf"|{_MACHINE}\s+(?:where|on which)\b(?!.*\b(?:not|isn't|doesn't)\b).*\b(?:runs|running|online|active)\b",
@@ -62,7 +70,7 @@ _OWNER = re.compile(
 _OTHER = re.compile(
     rf"{_MACHINE}\s+(?:(?:that|which)\s+)?(?:does not|doesn't|is not|isn't)\s+(?:own|host|run|have)"
     rf"|{_MACHINE}\s+(?:where|on which)\b.*\b(?:not|isn't|doesn't)\b.*\b(?:run|running|online|active)\b"
-    rf"|\b(?:passive|other|standby|inactive|remaining|secondary)\s+(?:\w+\s+)?(?:{_MACHINE}|ones?\b)",
+    rf"|\b(?:passive|other|standby|inactive|non-(?:active|own\w+)|remaining|secondary)\s+(?:\w+\s+)?(?:{_MACHINE}|ones?\b)",
     re.IGNORECASE,
 )
 
@@ -75,8 +83,18 @@ _EXCEPT = re.compile(
 _SOME = re.compile(rf"\b(?:a|the|that|this|it)\s+(?:[\w-]+\s+)?{_MACHINE}\b", re.IGNORECASE)
 """A machine that is named by something that nobody knows here."""
 
+_CALLED = re.compile(
+    rf"{_FILLING}(?:on|(?:log on|rdp|connect) to)\s+"
+    rf"(?:\d+(?:\.\d+){{3}}|the\s+(?!same|cluster)(?P<name>[\w-]+)\s+{_MACHINE})\s*(?:[,:]|\.?\Z|run\b|type\b)",
+    re.IGNORECASE,
+)
+"""`On the DR node`, `on 10.0.0.12`."""
+
 _LISTED = re.compile(r"\([^()]*\)")
-_FROM = re.compile(r"\bfrom\s+[\w-]+\s+(?=(?:in)?to\b)", re.IGNORECASE)
+_ASIDE = re.compile(r"\((?![^()]*\b(?:and|or|then|also|too|as well)\b)[^()]*\)", re.IGNORECASE)
+"""`Log on to DB2 (DB1 is in production)`."""
+
+_FROM = re.compile(r"\bfrom\s+[\w-]+,?\s+(?=(?:(?:rdp|ssh|connect|log on)\s+)?(?:in)?to\b)", re.IGNORECASE)
 _ANY = re.compile(
     rf"\b(?:any|either|one|some|whichever|whatever)\b(?:\s+of)?(?:\s+(?:the|these|them))?(?:\s+[\w-]+){{0,2}}?\s+{_MACHINE}\b",
     re.I,
@@ -108,6 +126,7 @@ def nodes_of(sentence: str, names: Names) -> tuple[str, ...]:
     first = _FIRST.match(sentence)
     if first is not None:
         sentence = sentence[first.end() :]
+    sentence = _CHECKED.sub("", sentence)
     if _MOVES.search(sentence):
         return ()
     field = _FIELD.fullmatch(sentence)
@@ -126,7 +145,8 @@ def nodes_of(sentence: str, names: Names) -> tuple[str, ...]:
         return tuple(node for node in names.nodes if node not in left_out)
     said = _FROM.sub(" ", _USUALLY.sub(" ", sentence) if _OWNER.search(sentence) else sentence)
     mentioned = tuple(node for node in _mentioned(said, names) if node not in left_out or len(left_out) > 1)
-    if len(mentioned) > 1 and re.search(r"\bor\b", said, re.IGNORECASE):
+    mentioned = tuple(node for node in _mentioned(_ASIDE.sub(" ", said), names) if node in mentioned) or mentioned
+    if len(mentioned) > 1 and not _are_listed(said, mentioned):
         return (ANY,)
     if mentioned:
         return mentioned
@@ -138,9 +158,40 @@ def nodes_of(sentence: str, names: Names) -> tuple[str, ...]:
     placed = re.search(rf"\b({'|'.join(_PLACES)})\s+{_MACHINE}\b", sentence, re.IGNORECASE)
     if placed is not None and _PLACES.index(placed[1].lower()) < len(names.nodes):
         return (names.nodes[_PLACES.index(placed[1].lower())],)
-    if _OWN.search(sentence):
+    if _OWN.search(sentence) or _is_stranger(sentence, names):
         return (OUTSIDE,)
+    called = _CALLED.match(sentence)
+    if called is not None and (called["name"] or "").lower() not in parts_of(names):
+        return (ANY,)
     return (ANY,) if _GOES.match(sentence) and _SOME.search(sentence) else ()
+
+
+def only_of_others(text: str, node: str, names: Names) -> bool:
+    """Whether a text speaks of another node than this one, and not of this."""
+    mentioned = _mentioned(text, names)
+    return node not in mentioned and bool(
+        mentioned or re.search(r"\b(?:passive|standby|partner)\b", text, re.IGNORECASE)
+    )
+
+
+def by_role(text: str) -> bool:
+    """Whether a text names a node by what it hosts, or does not."""
+    return bool(_OWNER.search(text) or _OTHER.search(text))
+
+
+def _are_listed(text: str, nodes: tuple[str, ...]) -> bool:
+    """Whether each of the nodes is meant, `DB1 and DB2`, unlike `DB1 or DB2` and `on DB2, to match DB1`."""
+    text = text.lower()
+    places = sorted((text.find(node.lower()), len(node)) for node in nodes)
+    gaps = (text[start + length : end] for (start, length), (end, _) in pairwise(places))
+    joined = r"(?:\W|\(.*\)|on)*|.*\b(?:and|then|also|as well as)\b.*"
+    return re.search(r"\bor\b", text) is None and all(re.fullmatch(joined, gap) for gap in gaps)
+
+
+def _is_stranger(sentence: str, names: Names) -> bool:
+    """Whether a sentence that names no node has a name like theirs: `on DB3`, where there are DB1 and DB2."""
+    stems = {node.lower().rstrip("0123456789") for node in names.nodes}
+    return not stems.isdisjoint(re.findall(r"\b(?:on|to|at)\s+([\w-]+?)\d+\b", sentence.lower()))
 
 
 def _others(sentence: str, names: Names, count: int) -> tuple[str, ...]:

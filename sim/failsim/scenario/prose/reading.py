@@ -28,12 +28,12 @@ from failsim.scenario.prose.commands import (
     begins,
 )
 from failsim.scenario.prose.fields import is_label
-from failsim.scenario.prose.lines import FENCE, MARK, cells_of
+from failsim.scenario.prose.lines import FENCE, MARK, PLACED, cells_of
 from failsim.scenario.prose.naming import parts_of, tokens
 from failsim.scenario.prose.notes import Notes, Reading
 from failsim.scenario.prose.page import Page, page_of
 from failsim.scenario.prose.pasted import Pasted
-from failsim.scenario.prose.places import is_place, labelled
+from failsim.scenario.prose.places import is_place, labelled, nodes_of, only_says_where
 from failsim.scenario.prose.placing import Placing
 from failsim.scenario.prose.sentences import Sentences
 from failsim.scenario.prose.steps import Steps
@@ -54,8 +54,10 @@ _SPEAKER = re.compile(r"@?([A-Z][a-z]+)(?:,?\s+(?:\w+day,?\s+)?\d{1,2}:\d\d(?::\
 _BEHIND = re.compile(r"\s+\((?:on\s+)?([\w-]+)\)\s*\Z", re.IGNORECASE)
 """`reg add ... (DB2)`."""
 
+_BARE_PLACE = re.compile(r"(?:\(|on\s|\w+:).*[^:]\Z", re.IGNORECASE)
 _CHAT = re.compile(r"\s*\[\d{1,2}:\d{2}(?::\d{2})?\]\s+[\w.-]+(?:\s\w+)?:\s+")
 _WRAPPED = re.compile(r"\s*(?:/[a-z]{1,4}\b|-(?-i:[A-Z])[a-z]+\s)", re.IGNORECASE)
+_NUMBERED = re.compile(r"([\s|]*(?:step\s+)?)(\d{1,3})(?:[.):]\s|\s*\|)", re.IGNORECASE)
 _HALF_A_DAY = 12 * 60
 """A step that comes earlier by more is one of the next day."""
 
@@ -90,7 +92,10 @@ def said(text: str, names: Names) -> Iterator[tuple[str, Commands]]:
 
 
 class _Reader:
-    """Gives each line to whoever reads its kind. `clock`: the time of day of the last step that has one."""
+    """Gives each line to whoever reads its kind. `clock`: the time of day of the last step that has one.
+
+    `numbers`: those of the steps so far, by what stands before them.
+    """
 
     def __init__(self, page: Page, names: Names, tree: KeyTree, files: Mapping[str, int]) -> None:
         self.page, self.names, self.files = page, names, files
@@ -101,6 +106,7 @@ class _Reader:
         self.tables = Tables(self.notes, steps, self.sentences)
         self.pasted = Pasted(self.notes)
         self.clock: int | None = None
+        self.numbers: dict[str, list[int]] = {}
 
     def found(self) -> Reading:
         """All instructions."""
@@ -128,7 +134,10 @@ class _Reader:
                 self.notes.aside(at + 1, " ".join(inner))
             return end + 1
         for number, line in enumerate(inner, at + 1):
-            if PROMPT.match(line) is not None:
+            placed = PLACED.fullmatch(line)
+            if placed is not None and self.notes.not_run is None and (node := find(placed["node"], self.names.nodes)):
+                self.notes.where = (node,)
+            elif PROMPT.match(line) is not None:
                 self.pasted.prompt(number, line)
             elif not prompts or (begins(line) and line.split()[1:2] != [":"]):  # with a colon, it is its error
                 self.notes.take(number, line, powershell=powershell)
@@ -162,6 +171,7 @@ class _Reader:
             self.notes.where, rest = there
         cells = cells_of(line)
         if cells:
+            self.order(at)
             self.tables.row(at, cells)
         elif (shown := self.pasted.named_prompt(rest)) is not None:
             self.notes.take(at, rest[shown.end() :], (str(find(shown[1], self.names.nodes)),))
@@ -179,12 +189,30 @@ class _Reader:
         self.clock = before if now is None else now
         if before is not None and now is not None and 0 < before - now < _HALF_A_DAY:
             self.notes.leave(at, "by its time, it is done before what stands above it")
+        numbered = _NUMBERED.match(self.page.lines[at])
+        if numbered is not None and self.notes.not_run is None:
+            number, above = int(numbered[2]), self.numbers.setdefault(numbered[1], [])
+            if number not in above and number + 1 in above:
+                self.notes.leave(at, "by its number, it is done before what stands above it")
+            above.append(number)
 
     def paragraph(self, at: int, text: str, *, marked: bool) -> int:
         """A sentence with the lines in which it goes on; answers with the line behind it."""
         text, after = self.page.paragraph(at, text)
+        if self.notes.not_run is None and self.trails(at, text):
+            self.notes.leave(at, "whether that is said of the command above it is not known")
         self.sentences.sentence(at, text, marked=marked)
         return after
+
+    def trails(self, at: int, text: str) -> bool:
+        """Whether a line names another node than the command above it has, and heads nothing: `(on DB2)`."""
+        last = self.notes.out[-1] if self.notes.out else None
+        if not isinstance(last, Instruction) or not _BARE_PLACE.match(text) or not only_says_where(text, self.names):
+            return False
+        deeper = _indent(self.page.lines[at]) > _indent(self.page.lines[last.line - 1])
+        hangs = deeper or text[0] == "(" or (text[0].islower() and not self.page.behind(at))
+        at_the_end = not any(map(str.strip, self.page.lines[at + 1 :]))
+        return (hangs or at_the_end) and nodes_of(f"On {text}", self.names) != last.nodes
 
     def is_somebody(self, name: str) -> bool:
         """Whether a word before what is said is a name, as nothing else is called so."""
@@ -216,6 +244,10 @@ class _Reader:
                 break
             after += 1
         return after
+
+
+def _indent(line: str) -> int:
+    return len(line) - len(line.lstrip())
 
 
 def _open(text: str) -> int:

@@ -50,6 +50,25 @@ _ENDS = re.compile(r"(?:[.,;]|\s(?:and|then)\b)+\s+", re.IGNORECASE)
 _ELSEWHERE = re.compile(r"[^`]*\b(?:on|to)\s", re.IGNORECASE)
 """Where that ends which is said of one command, and how the next may get a place of its own."""
 
+_LATER = re.compile(
+    r"(?:[.,;]|\sand)+\s+(?=(?:then|next|afterwards|after that|finally|repeat|log|rdp|connect|sign)\b)(?!.*\bfirst\b)",
+    re.IGNORECASE,
+)
+_BEFOREHAND = re.compile(
+    r"\W*(?:before(?:hand|\s+you\s+(?:begin|start)|\s+the\s+change)|pre-?(?:requisite|condition|work|step)|preparation)",
+    re.IGNORECASE,
+)
+_PERHAPS = re.compile(
+    r"\W*(?:only\s+)?(?:if|unless|in case)\b"
+    r"(?![^,:]*\b(?:well|fine|good|ok|okay|green|succe\w+|work\w*|ready|approved|no|nothing|without)\b)"
+    r"|\W*(?:optional(?:ly)?|alternatively|later)\b",
+    re.IGNORECASE,
+)
+"""What makes a command depend on something else than that all goes well."""
+
+_SOONER = re.compile(r"[^.;]*\b(?:after|once|first)\b(?!\s+(?:that|this|which)\b)[^.,;]*", re.IGNORECASE)
+"""What stands between a command and one that is typed before it."""
+
 _THE_CHANGE = re.compile(
     r"(?:implementation|deployment|change|fix|resolution|solution|workaround)(?:\s+(?:plan|steps))?\s*(?::|\Z)",
     re.IGNORECASE,
@@ -85,6 +104,9 @@ _IN_CASE = re.compile(
     r"\b(?:fail(?!\w*[\s-]+(?:[\w-]+\s+){0,5}?over\b|over)\w*"
     r"|errors?|wrong|problems?|trouble|not|cannot|can't|doesn't|undo|roll)\b",
     re.IGNORECASE,
+)
+_TO_UNDO = re.compile(
+    r"\W*to\s+(?:undo|revert|roll\s?back|back\s?out)(?:\s+(?:it|this|th(?:e|is) change))?\s*[,:]", re.IGNORECASE
 )
 _FAILURE = re.compile(
     r"[^,:`]*(?:\b(?:fail(?!\w*[\s-]*over)\w*|errors?|wrong|problems?|trouble|undo|roll)"
@@ -149,13 +171,19 @@ class Sentences:
         self.notes.not_run = None
         if self.page.is_title(at) or self.page.is_marked(at) or _THE_CHANGE.match(plain):
             self.told = _SYMPTOMS.fullmatch(plain) is not None
-        if _IN_CASE.match(plain):
+        if heads and not _commands_in(text):
+            self.heading(at, plain)
+        if _IN_CASE.match(plain) or _TO_UNDO.match(plain):
             self.in_case(at, plain)
+        elif why := self.unsure(at, text):
+            self.notes.leave(at, why)
         elif self.told:
             self.notes.aside(at, plain)
         elif _commands_in(text):
+            text, later = self.up_to_the_last(text)
             for part in self.by_nodes(text):
                 self.typed(at, part)
+            self.steps.window(at, _EMPHASIS.sub("", later))
         elif self.is_headline(at, plain):
             self.place(plain)
             self.notes.aside(at, plain)
@@ -165,6 +193,21 @@ class Sentences:
             self.notes.out.append(Left(at + 1, plain.strip(), UNSURE, self.notes.given))
         else:
             self.steps.window(at, plain)
+
+    def unsure(self, at: int, text: str) -> str:
+        """Why the commands of a sentence, or those that it introduces, may not be typed in their turn; else empty."""
+        below = self.page.behind(at) if text.rstrip("* ").endswith(":") else ""
+        if (_PERHAPS.match(text) and changing(f"{text}\n{below}")) or (changing(below) and _FORBIDS.search(text)):
+            return UNSURE
+        codes = (code for code in CODE.finditer(text) if changing(code[1]))
+        turned = any(_SOONER.fullmatch(text, one.end(), other.start()) for one, other in pairwise(codes))
+        return "in which order its commands are typed is not known" if turned else ""
+
+    def heading(self, at: int, text: str) -> None:
+        """Name a part that is to be done before those above it."""
+        late = _BEFOREHAND.match(text) and changing(self.notes.every)
+        if late and any(map(changing, self.page.lines[at : self.page.end_of(at)])):
+            self.notes.leave(at, "by its heading, it is done before what stands above it")
 
     def begins_a_plan(self, at: int, text: str) -> bool:
         """Take the heading of what nobody follows while all goes well; false: it is none."""
@@ -182,8 +225,8 @@ class Sentences:
         if _NO_PLAN.match(text):
             return at
         if self.page.is_marked(at):
-            return self.plan_end
-        if self.page.is_marked_heading(at) or not re.search(r":\s*\w.*[^:\s]\s*\Z", text):
+            return next(filter(self.page.is_marked, range(self.plan_end, len(self.page))), len(self.page))
+        if self.page.is_marked_heading(at) or not re.search(r":(?!.*\b(?:follow|below))\s*\w.*[^:\s]\s*\Z", text):
             return len(self.page)
         apart = (line for line in range(at + 1, len(self.page)) if self.page.at(line) and not self.page.at(line - 1))
         return next((line for line in apart if not self.page.is_code(line)), len(self.page))
@@ -201,6 +244,12 @@ class Sentences:
         words = re.findall(r"[a-z]+", text.split(",", 1)[-1].lower())
         leads = any(word in _LEADS or does(word, self.page.behind(at)) for word in words)
         self.notes.not_run = "step" if leads or not text.rstrip().endswith((".", "!")) else None
+
+    def up_to_the_last(self, text: str) -> tuple[str, str]:
+        """A text with commands, and what it has done behind the last of them: `..., then log on to DB1`."""
+        last = max((code.end() for code in CODE.finditer(text) if begins(code[1])), default=len(text))
+        later = _LATER.search(text, last)
+        return (text, "") if later is None else (text[: later.start()], text[later.end() :])
 
     def by_nodes(self, text: str) -> list[str]:
         """A text with commands, cut behind each of them where it names several places."""

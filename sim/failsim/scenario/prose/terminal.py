@@ -24,6 +24,7 @@ ASKS_WHERE = re.compile(
 SHELL = re.compile(
     r"""(?:ssh(?:\.exe)?\s+(?:-\w\s+\S+\s+)*(?:[\w.\\-]+@)?(?P<ssh>[a-z][\w.-]*)
     | psexec(?:64)?(?:\.exe)?\s+(?:-\w+\s+)*\\\\(?P<psexec>[\w.-]+)\s+(?:-\S+\s+)*(?:cmd|powershell|pwsh)(?:\.exe)?
+    | mstsc(?:\.exe)?\s+(?:/\w+\s+)*/v:(?P<mstsc>[\w.-]+)(?:\s+/\w+)*
     | winrs(?:\.exe)?\s+[-/]r:(?P<winrs>[\w.-]+)\s+(?:cmd|powershell|pwsh)(?:\.exe)?)\s*""",
     re.IGNORECASE | re.VERBOSE,
 )
