@@ -301,6 +301,8 @@ def test_findings_of_every_schedule_have_the_format_as_well(capsys, tmp_path):
     for more in (("--pace", "0s-1min"), ("--disturbed",)):
         status, out, _ = called(capsys, *checked, "lines", *more)
         assert (status, {line.partition(": ")[0] for line in out.splitlines()}) == (1, {f"{file}:1:1"})
+    status, out, _ = called(capsys, *checked, "lines", "--pace", "1s-1min", "--at-most", "1")
+    assert (status, ": not decided: " in out) == (3, True)
     file.write_text("1. Get-ClusterGroup\n2. Run setup.exe\n", encoding="utf-8")
     status, out, _ = called(capsys, *checked, "sarif")
     assert (status, [each["ruleId"] for each in json.loads(out)["runs"][0]["results"]]) == (3, ["not-run"])

@@ -116,8 +116,17 @@ class Placing:
         elif nodes and repeats:
             self.notes.leave(self.notes.at, "when it is done again is not known")
             return True
+        elif self.only_concerns(sentence, nodes):
+            nodes = (ANY,)
         self.notes.where = nodes or self.notes.where
         return repeats and nodes != ()
+
+    def only_concerns(self, sentence: str, nodes: tuple[str, ...]) -> bool:
+        """Whether somebody who is on one node does something for another, and may stay: `open a ticket for DB1`."""
+        if len(nodes) != 1 or self.notes.where in ((), nodes) or sentence.rstrip().endswith(":"):
+            return False
+        beside = rf"\b(?:for|about|of|regarding|against|that)\s+{re.escape(nodes[0])}\b"
+        return re.search(beside, sentence, re.IGNORECASE) is not None and not only_says_where(sentence, self.names)
 
     def again(self, sentence: str, nodes: tuple[str, ...]) -> None:
         """Type the last commands again, or those of the steps that are named, on other nodes."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from itertools import pairwise
 
-from failsim.scenario.prose.acting import acted, repeated
+from failsim.scenario.prose.acting import acted, done, repeated
 from failsim.scenario.prose.clauses import clauses, whole
 from failsim.scenario.prose.commands import (
     LIKE_A_COMMAND,
@@ -65,6 +65,9 @@ _PERHAPS = re.compile(
     re.IGNORECASE,
 )
 """What makes a command depend on something else than that all goes well."""
+
+_EXAMPLE = re.compile(r"[^`]*\b(?:examples?|for (?:your )?(?:reference|information)|syntax)\b", re.IGNORECASE)
+"""What may only show a command. An edit is judged all the same; a start or a move that nobody makes may hide a loss."""
 
 _SOONER = re.compile(r"[^.;]*\b(?:after|once|first)\b(?!\s+(?:that|this|which)\b)[^.,;]*", re.IGNORECASE)
 """What stands between a command and one that is typed before it."""
@@ -199,6 +202,8 @@ class Sentences:
         below = self.page.behind(at) if text.rstrip("* ").endswith(":") else ""
         if (_PERHAPS.match(text) and changing(f"{text}\n{below}")) or (changing(below) and _FORBIDS.search(text)):
             return UNSURE
+        if _EXAMPLE.match(text) and any(map(done, (below, *CODE.findall(text)))):
+            return UNSURE
         codes = (code for code in CODE.finditer(text) if changing(code[1]))
         turned = any(_SOONER.fullmatch(text, one.end(), other.start()) for one, other in pairwise(codes))
         return "in which order its commands are typed is not known" if turned else ""
@@ -227,9 +232,16 @@ class Sentences:
         if self.page.is_marked(at):
             return next(filter(self.page.is_marked, range(self.plan_end, len(self.page))), len(self.page))
         if self.page.is_marked_heading(at) or not re.search(r":(?!.*\b(?:follow|below))\s*\w.*[^:\s]\s*\Z", text):
-            return len(self.page)
+            return self.steps_go_on(at)
         apart = (line for line in range(at + 1, len(self.page)) if self.page.at(line) and not self.page.at(line - 1))
         return next((line for line in apart if not self.page.is_code(line)), len(self.page))
+
+    def steps_go_on(self, at: int) -> int:
+        """The line in which the steps above a plan are counted on, behind commands of the plan that have no number."""
+        page = self.page
+        step = next(filter(page.is_marked, range(at + 1, len(page))), len(page))
+        counted_on = page.number(step + 1) == page.number(at) + 1 > 1
+        return step if counted_on and any(map(changing, page.lines[at:step])) else len(page)
 
     def in_case(self, at: int, text: str) -> None:
         """Take a sentence for the case that something fails, and with it the commands below, if it leads to them."""

@@ -40,6 +40,13 @@ _WHERE_IT_RUNS = re.compile(
 )
 """`Log on to DB1, where the role runs`."""
 
+_IN_TURN = re.compile(
+    r"\A\W*(?:after th(?:at|is)|(?:if|once|when) (?:all|everything|that) "
+    r"(?:is|looks|went) (?:well|fine|good|ok|done))\s*(?:,|\Z)",
+    re.IGNORECASE,
+)
+"""What says of a command no more than that it is the next."""
+
 
 class Steps:
     """What was named last: the `role`, the `.reg` `file`, and the key that a checkpoint has `replicated`."""
@@ -156,6 +163,6 @@ class Steps:
 
     def beside(self, at: int, text: str, commands: str) -> None:
         """What is said beside commands."""
-        text = self.state(at, text)
+        text = self.state(at, _IN_TURN.sub("", text))
         if not self.claim(at, text):
             self.notes.doubt(at, text, commands)
