@@ -65,6 +65,8 @@ PRINTED = [
     ("command lines of reg.exe on both: verbs, statuses, differences", "tests.wine.test_reg_exe_against_wine"),
     ("what independent readers make of hives, tool by tool", "tests.hives.test_agreement 1000"),
     ("reading and writing hives, as ratios in the same run", "tests.quality.hive_benchmarks"),
+    ("how long checks take as procedures grow", "tests.explore.growth 100"),
+    ("the library checked whole, beside the first release", "tests.explore.first_release"),
     ("states a second, and fates, of the check and of other checkers", "tests.explore.checkers"),
     ("speed, as ratios to bare SimPy in the same run", "tests.quality.benchmarks"),
     ("sweeps: runs a second on one processor and on all, beside bare SimPy", "tests.explore.throughput"),

@@ -4,8 +4,8 @@ r"""How long a check takes as a procedure grows, by states and by histories.
 
 Each case is a change procedure as people write them: look, edit, stop the group, start it again, with a pause after
 each line, then a failover. Every check has so many seconds of processor (5, unless the call says otherwise); `>` stands
-where they were not enough. WORD: only the cases whose name has it. OLD: the seconds of the search by histories, if it is
-to have fewer.
+where they were not enough. WORD: only the cases whose name has it. OLD: the seconds of the search by histories, if it
+is to have fewer.
 
 Printed, never asserted: what has to be as quick as the documentation says is in its last column.
 """
