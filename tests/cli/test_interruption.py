@@ -6,6 +6,7 @@ How soon it ends is not asserted: on a busy machine that says nothing.
 
 from __future__ import annotations
 
+import multiprocessing
 import os
 import signal
 import subprocess
@@ -17,6 +18,7 @@ from typing import Any
 
 import failsim
 import pytest
+from failsim.explore.executors import processes
 
 from tests.library import ROOT
 
@@ -70,7 +72,8 @@ def folder(tmp_path: Path) -> Path:
     for name, count in {"busy.yaml": 300, "busier.yaml": MANY}.items():
         (tmp_path / name).write_text(f"{before}{''.join(steps[:count])}expect:{after}", encoding="utf-8")
     (tmp_path / "long.yaml").write_text(f"{text}until: 3650d\n", encoding="utf-8")
-    wide = Path(WINDOW).read_text(encoding="utf-8").replace("at_most: 1", "at_most: 3")
+    more = "at_most: 3}\n  - {fault: fail, resource: Spooler"
+    wide = Path(WINDOW).read_text(encoding="utf-8").replace("at_most: 1", more)
     (tmp_path / "wide.yaml").write_text(wide, encoding="utf-8")
     return tmp_path
 
@@ -140,3 +143,9 @@ def test_it_says_what_is_complete_and_what_to_do(name: str, to_all: bool, folder
     assert b"Traceback" not in out
     written = {folder / "out.html"} if name == "check, two" else set()  # what is explored can be looked at
     assert set(folder.iterdir()) == made | written
+
+
+def test_no_process_of_a_pool_starts_later_when_it_could_be_interrupted() -> None:
+    before = set(multiprocessing.active_children())
+    with processes(2):
+        assert len(set(multiprocessing.active_children()) - before) == 2

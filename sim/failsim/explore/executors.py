@@ -33,7 +33,8 @@ def processes(jobs: int) -> Iterator[Executor]:
     before = set(multiprocessing.active_children())
     pool = ProcessPoolExecutor(jobs, mp_context=multiprocessing.get_context("spawn"), initializer=_begin)
     with _interrupts_held():
-        pool.submit(int)  # a spawned pool starts all its processes now
+        for _ in range(jobs):
+            pool.submit(int)  # a spawned pool starts one process for each call
     try:
         yield pool
     except BaseException:
