@@ -90,3 +90,9 @@ def test_a_search_that_begins_anew_tells_no_news_twice() -> None:
 
 def test_no_run_of_an_odd_scenario_shows_what_the_check_does_not() -> None:
     assert [contradicted for *_, contradicted in attack(3, 60, ODD)] == [None] * 3
+
+
+def test_a_hope_may_be_belied_in_another_process() -> None:
+    scenario = failsim.loads(CLUSTER + KILLED_IF_LATE)
+    with patch.dict(check.__wrapped__.__globals__, ALONE=1):
+        assert answers(check(scenario, jobs=2)) == answers(check(scenario))
