@@ -9,7 +9,7 @@ from unittest.mock import patch
 import failsim
 import pytest
 from failsim.explore import schedules
-from failsim.explore.check import check
+from failsim.explore.check import Enough, check
 from failsim.explore.joined import START, Joined
 from failsim.explore.search import HISTORIES, Search, uncollected
 from failsim.explore.tally import Tally
@@ -18,6 +18,7 @@ from failsim.scenario.model import Scenario
 from tests.explore.attack import made
 from tests.explore.growth import answers, procedure
 from tests.explore.open_times import CASES
+from tests.library import scenario
 from tests.sizes import sized
 
 SOME = sized(3, 10, 200)
@@ -70,3 +71,17 @@ def test_a_search_that_knows_what_there_is_ends_sooner_and_says_the_same() -> No
     assert known.complete
     assert known.schedules < whole.schedules
     assert answers(known) == answers(whole)
+
+
+def test_a_time_that_ends_while_schedules_are_shortened_leaves_the_proof() -> None:
+    def progress(_done, left):
+        if not left:
+            ended.append(True)
+            raise Enough("the time is over")
+
+    ended = []
+    with patch.object(schedules, "SHORTER", 0):
+        found = check(scenario("maintenance-window"), progress=progress)
+    assert ended == [True]
+    assert found.complete
+    assert set(found.writes["edit"].fates) == {"kept", "lost", "rejected", "stranded"}

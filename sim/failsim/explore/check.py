@@ -9,6 +9,7 @@ Bounds:   the windows of the scenario's times, whole; ties; the faults of `may:`
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from functools import cache
 from typing import Any
 
@@ -157,7 +158,7 @@ def check(
         part = Part(Tally(), [()])
         try:
             ended = _explored(work, runs, part, at_most, jobs, progress, news)
-            return _checked(work, runs, part, at_most, ended)
+            return _checked(work, runs, part, at_most, ended, progress)
         except Belied as belied:
             work = replace(work, hopes=work.hopes - {belied.hope})
 
@@ -181,10 +182,25 @@ def _explored(
     return None
 
 
-def _checked(work: Work, runs: Runs, part: Part, at_most: int, ended: str | None) -> Check:
+def _shortened(
+    work: Work, runs: Runs, part: Part, ended: str | None, progress: Progress | None
+) -> dict[Outcome, Found]:
+    """What was found, as short as there is time to make it."""
+
+    def working() -> None:
+        if progress is not None:
+            progress(part.tally.schedules, len(part.beyond))
+
+    if ended is None:
+        with suppress(Enough):
+            return shortest(work, runs, part.tally, working)
+    return shortest(work, runs, part.tally, None)
+
+
+def _checked(work: Work, runs: Runs, part: Part, at_most: int, ended: str | None, progress: Progress | None) -> Check:
     """Count, and run the shortest schedule of each outcome again."""
     interrupted = ended == INTERRUPTED
-    outcomes = part.tally.found if interrupted else shortest(work, runs, part.tally, in_haste=ended is not None)
+    outcomes = part.tally.found if interrupted else _shortened(work, runs, part, ended, progress)
     found = dict(sorted(outcomes.items(), key=lambda each: each[1].witness.rank))
     counted = _Counted(work, runs, found)
     # A state that was seen before may have been come to past another line; only scripts pass lines over.

@@ -146,7 +146,8 @@ def explore(work: Work, part: Part, at_most: int, progress: Progress | None = No
     search = work.search(part.beyond)
     end = part.tally.schedules + at_most
     there_is: frozenset[Aspect] | None = None
-    known_for, may_join = 0, Reduction.JOINED in search.reductions
+    known_for = 0
+    may_join = Reduction.JOINED in search.reductions and part.beyond == [()]  # once, and not by each process
     try:
         for taken, leaf in enumerate(search.ways(), 1):
             known = len(part.tally.found)
@@ -177,10 +178,14 @@ def explore(work: Work, part: Part, at_most: int, progress: Progress | None = No
 
 def _join(work: Work, search: Search, part: Part, progress: Progress | None) -> frozenset[Aspect] | None:
     """All that schedules come to, if that can be told: the search then goes on only where something is to be found."""
-    joined = Joined(search)
-    for left in joined.follow():
+
+    def working(left: int = 0) -> None:
         if progress is not None:
             progress(part.tally.schedules, search.left + left)
+
+    joined = Joined(search)
+    for left in joined.follow():
+        working(left)
     if joined.reasons:
         return None
     part.tally.not_run |= dict.fromkeys(not_run(joined.passed_over.values()))
@@ -200,16 +205,18 @@ def _join(work: Work, search: Search, part: Part, progress: Progress | None) -> 
     leading = work.search(borders=True)
     leading.fingerprints.keep(search.fingerprints)
     leading.worth, leading.deep = lambda state, _: not shortest.keys() >= ahead(state), True
-    _lead(work, leading, part.tally)
+    _lead(work, leading, part.tally, working)
     failures = work.only(["may"], FAILURES)
     while not shortest.keys() >= there_is and (schedule := next(failures, None)) is not None:
         part.tally.add(schedule)
+        working()
     return there_is
 
 
-def _lead(work: Work, leading: Search, tally: Tally) -> None:
+def _lead(work: Work, leading: Search, tally: Tally, working: Callable[[], None]) -> None:
     """Find schedules to what none has shown yet, along the states that were joined; some may be left to the search."""
     for leaf in islice(leading.ways(), LEADING):
+        working()
         if leaf is not None and not leaf.broken:
             there, runs = set(aspects(leaf.outcome())), _runs_of(work, leaf)
             while not tally.shortest.keys() >= there and (run := next(runs, None)) is not None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 from failsim.explore.joined import Aspect, aspects
 from failsim.explore.outcome import Outcome, outcome
@@ -12,19 +12,20 @@ from failsim.explore.tally import Found, Tally, Witness
 from failsim.judge.verdict import Verdict
 
 
-def shortest(work: Work, runs: Runs, tally: Tally, *, in_haste: bool = False) -> dict[Outcome, Found]:
+def shortest(work: Work, runs: Runs, tally: Tally, working: Callable[[], None] | None) -> dict[Outcome, Found]:
     """What was found, with as few departures as each outcome takes.
 
     Where states are left out that others have come to, and ties that are no other than either order, the run that
-    departs least may be one of them. `in_haste`: only departures that the schedule itself does not need are taken out.
+    departs least may be one of them. `working` is called while other schedules are looked through. None: there is no
+    time for that, and only departures that the schedule itself does not need are taken out.
     """
-    found, fewer = {}, _Fewer(work)
+    found, fewer = {}, None if working is None else _Fewer(work, working)
     plain: set[Aspect] = set()  # shown with one departure or none: nothing else that comes to it is shorter
     for come_to, each in sorted(tally.found.items(), key=lambda each: each[1].witness.rank):
         witness, shows = each.witness, {*aspects(come_to), *((line,) for line in come_to.failures)}
-        if not plain >= shows and (tally.hasty or in_haste or witness.departures > each.least):
+        if not plain >= shows and (tally.hasty or fewer is None or witness.departures > each.least):
             witness = _without_idle(runs, come_to, witness)
-            witness = witness if in_haste else _shorter(fewer, come_to, witness, each.least)
+            witness = witness if fewer is None else _shorter(fewer, come_to, witness, each.least)
         if witness.departures <= 1:
             plain |= shows
         found[come_to] = Found(each.schedules, witness, each.least)
@@ -64,8 +65,8 @@ def _shorter(fewer: _Fewer, come_to: Outcome, witness: Witness, least: int) -> W
 class _Fewer:
     """Schedules that depart in few choices, looked through once for all outcomes."""
 
-    def __init__(self, work: Work) -> None:
-        self._work = work
+    def __init__(self, work: Work, working: Callable[[], None]) -> None:
+        self._work, self._working = work, working
         self._begun: dict[frozenset[str], tuple[Tally, Iterator[Leaf]]] = {}
 
     def witness(self, come_to: Outcome, names: Iterable[str], few: int) -> Witness | None:
@@ -75,6 +76,7 @@ class _Fewer:
             self._begun[only] = Tally(), self._work.only(only, few)
         tally, others = self._begun[only]
         while come_to not in tally.found:
+            self._working()
             leaf = next(others, None)
             if leaf is None:
                 return None
