@@ -146,3 +146,9 @@ def test_a_key_is_made_where_nobody_knows_whether_it_is_missing(file, text):
     verdict = failsim.run(failsim.runbook(file, failsim.loads(json.dumps(CLUSTER)), text=text))
     assert not verdict.passed_over
     assert verdict.writes
+
+
+def test_a_script_that_ends_with_a_status_that_nobody_knows_has_its_json():
+    text = f"reg query {NEW} /v Port\ngoto :eof\nreg add {NEW} /v Port /d 1 /f"
+    verdict = failsim.run(failsim.runbook("change.cmd", failsim.loads(json.dumps(CLUSTER)), text=text))
+    assert verdict.to_json()["writes"] == []

@@ -124,6 +124,7 @@ def _tell(world: World, running: Running, index: int, text: str, status: int, ou
     playing = world.scripts[index]
     label = world.steps[index].label or playing.label
     fields = {"text": text, "by": events.OPERATOR, "step": index + 1, "label": label, "error": None}
+    status = int(status)  # one that a shell is unsure of is of a type of its own
     world.report(running, events.Command, playing.node, status=status, output=output, **fields)
 
 
