@@ -12,7 +12,9 @@ from failsim.explore.tally import Found, Tally, Witness
 from failsim.judge.verdict import Verdict
 
 
-def shortest(work: Work, runs: Runs, tally: Tally, working: Callable[[], None] | None) -> dict[Outcome, Found]:
+def shortest(
+    work: Work, runs: Runs, tally: Tally, working: Callable[[], None] | None = lambda: None
+) -> dict[Outcome, Found]:
     """What was found, with as few departures as each outcome takes.
 
     Where states are left out that others have come to, and ties that are no other than either order, the run that
