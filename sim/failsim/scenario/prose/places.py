@@ -184,7 +184,7 @@ def _are_listed(text: str, nodes: tuple[str, ...]) -> bool:
     text = text.lower()
     places = sorted((text.find(node.lower()), len(node)) for node in nodes)
     gaps = (text[start + length : end] for (start, length), (end, _) in pairwise(places))
-    joined = r"(?:\W|\(.*\)|on)*|.*\b(?:and|then|also|as well as)\b.*"
+    joined = r"(?:\W|on)*(?:\(.*\)(?:\W|on)*)?|.*\b(?:and|then|also|as well as)\b.*"
     return re.search(r"\bor\b", text) is None and all(re.fullmatch(joined, gap) for gap in gaps)
 
 
