@@ -203,7 +203,7 @@ class Cluster(msgspec.Struct, frozen=True):
 
     def listeners(self, node: str) -> tuple[str, ...]:
         """The nodes that take this one for a member, and wait for its heartbeats."""
-        expecting = [other for other in self.plan.nodes if other != node and node in self.nodes[other].view.members]
+        expecting = [other for other in self.plan.nodes if other != node and self.expects(other, node)]
         return tuple(filter(self.is_active, expecting))
 
     def expects(self, listener: str, node: str) -> bool:

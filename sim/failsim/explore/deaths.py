@@ -39,7 +39,9 @@ from failsim.scenario.model import App, Do, Fault, FaultKind, Step
 HARMLESS = OnGroup | OnNode | OnCluster | ReadEventLog | ReadProperty | RegistryRequest
 """What is typed and ends no process behind the cluster's back."""
 
+DEADLY = (FaultKind.FAIL, FaultKind.HANG)
 POWER = (FaultKind.CRASH, FaultKind.DISK_LOSS)
+"""Faults that end or hang a process, and those that take a node's power."""
 
 BRINGS_VALUES = ImportFile | RestoreKey | CopyKey | CopyValue | CopyItem
 """What may write any value, also the one that disables a service."""
@@ -104,7 +106,7 @@ def _left(world: World) -> Iterator[Step]:
 def _may_end_one(step: Step) -> bool:
     match step.act:
         case Fault(kind=kind):
-            return kind in (FaultKind.FAIL, FaultKind.HANG)
+            return kind in DEADLY
         case Do(commands=commands) | App(commands=commands):
             return not all(_is_harmless(each.request) for each in commands)
     return True

@@ -40,9 +40,9 @@ from failsim.explore.deaths import may_find_one_dead, may_lose_power
 from failsim.explore.hopes import Hope
 from failsim.explore.open_choices import OpenChoices
 from failsim.explore.region import Region
+from failsim.explore.replay import monitor_of
 from failsim.explore.undecided import Moment
 from failsim.judge import alike
-from failsim.judge.monitor import Monitor
 from failsim.registry import KeyPath, KeyTree
 from failsim.simulated.disk import QuorumDisk
 from failsim.simulated.machine import Machine
@@ -388,10 +388,3 @@ def _fields(kind: type) -> Callable[[object], tuple[object, ...]]:
     """What reads those fields."""
     names = _counted(kind)
     return attrgetter(*names) if len(names) > 1 else lambda found: (getattr(found, *names),) if names else ()
-
-
-def monitor_of(world: World) -> Monitor:
-    """What judges an explored run."""
-    monitor = world.recorder.ledger
-    assert isinstance(monitor, Monitor), "an explored run is judged as it goes"
-    return monitor

@@ -9,9 +9,9 @@ from __future__ import annotations
 from enum import StrEnum
 
 from failsim.driver.world import World
-from failsim.explore.deaths import one_is_dead
-from failsim.judge.monitor import Monitor
-from failsim.scenario.model import Fault, FaultKind, Scenario
+from failsim.explore.deaths import DEADLY, one_is_dead
+from failsim.explore.replay import monitor_of
+from failsim.scenario.model import Fault, Scenario
 
 
 class Hope(StrEnum):
@@ -36,15 +36,13 @@ class Belied(Exception):  # noqa: N818 - nothing is wrong
 def hopes_for(scenario: Scenario) -> frozenset[Hope]:
     """Those that are worth a try."""
     acts = (*(step.act for step in scenario.steps), *(may.act for may in scenario.may))
-    dies = any(isinstance(act, Fault) and act.kind in (FaultKind.FAIL, FaultKind.HANG) for act in acts)
+    dies = any(isinstance(act, Fault) and act.kind in DEADLY for act in acts)
     return frozenset({Hope.LISTED} if dies else Hope)
 
 
 def hold(hopes: frozenset[Hope], world: World) -> None:
     """Raise Belied unless they are still true of this world."""
-    monitor = world.recorder.ledger
-    assert isinstance(monitor, Monitor), "an explored run is judged as it goes"
-    if monitor.lists_more and Hope.LISTED in hopes:
+    if monitor_of(world).lists_more and Hope.LISTED in hopes:
         raise Belied(Hope.LISTED)
     if not world.polled and one_is_dead(world):
         raise Belied(Hope.ALIVE)

@@ -22,9 +22,10 @@ from operator import ge
 
 from failsim.driver.run import Run
 from failsim.explore.deaths import forget_failures, forget_flushes
-from failsim.explore.fingerprint import Bounds, Fingerprint, Times, monitor_of
+from failsim.explore.fingerprint import Bounds, Fingerprint, Times
 from failsim.explore.outcome import Outcome, outcome
 from failsim.explore.region import Region
+from failsim.explore.replay import monitor_of
 from failsim.explore.search import Mark, Open, Search
 from failsim.history.events import AnyEvent, PassedOver
 from failsim.judge.verdict import Verdict

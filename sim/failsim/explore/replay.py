@@ -11,6 +11,7 @@ from pathlib import Path, PureWindowsPath
 import msgspec
 from failsim.checkpoint.policy import Policy
 from failsim.driver.choices import Pinned, Source
+from failsim.driver.world import World
 from failsim.explore.token import Recipe, TokenError, pack
 from failsim.history.events import AnyEvent, Begin
 from failsim.history.facts import facts_digest
@@ -51,9 +52,14 @@ def tell(
     if departure is None and pinned is None:
         late = next((name for name in running.missed if name in scenario.choices), None)
         departure = late and f"choice '{late}' comes after the end of the run"
-    monitor = running.world.recorder.ledger
-    assert isinstance(monitor, Monitor)
-    return Told(history=history, monitor=monitor, taken=choices.taken, departure=departure)
+    return Told(history=history, monitor=monitor_of(running.world), taken=choices.taken, departure=departure)
+
+
+def monitor_of(world: World) -> Monitor:
+    """What judges a run as it goes."""
+    monitor = world.recorder.ledger
+    assert isinstance(monitor, Monitor), "an explored run is judged as it goes"
+    return monitor
 
 
 def recipe(

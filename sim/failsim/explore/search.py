@@ -24,12 +24,13 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.driver.polls import stop_all_polls
 from failsim.driver.run import Run
 from failsim.explore.clock import Clock
-from failsim.explore.fingerprint import Fingerprint, Fingerprints, monitor_of
+from failsim.explore.fingerprint import Fingerprint, Fingerprints
 from failsim.explore.hopes import Hope, hold
 from failsim.explore.open_choices import OpenChoices
 from failsim.explore.outcome import Outcome, outcome
 from failsim.explore.path import Asleep, Known, Path
 from failsim.explore.region import Region
+from failsim.explore.replay import monitor_of
 from failsim.explore.undecided import Moment, NotExact
 from failsim.history.events import AnyEvent
 from failsim.judge.anomalies import unordered

@@ -71,7 +71,6 @@ class Tally(Struct):
     def merge(self, other: Tally) -> None:
         """Count the schedules of another part of the search as well."""
         self.not_run |= other.not_run
-        self.hasty |= other.hasty
         for come_to, found in other.found.items():
             self.count(come_to, found)
 

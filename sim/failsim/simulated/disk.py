@@ -52,7 +52,7 @@ Files = dict[str, dict[str, Contents | Damaged]]
 class Done(msgspec.Struct):
     """What an operation of the store has answered and left. `then`: what was done to that; None: it only read."""
 
-    arguments: tuple[Any, ...]
+    arguments: tuple[Any, ...]  # kept alive, since it is found by their ids
     answer: Any
     files: Files
     then: dict[object, Done] | None
