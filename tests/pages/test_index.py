@@ -11,7 +11,7 @@ from failsim.judge.verdict import Verdict
 from failsim.report.folder import Form, files, write
 from failsim.report.page import index
 from failsim.report.page.legible import legible
-from playwright.sync_api import Browser
+from playwright.sync_api import Browser, expect
 
 from tests.library import ROOT, scenario
 from tests.pages.conftest import Opened
@@ -60,7 +60,8 @@ def test_links_lead_to_the_files(browser: Browser, tmp_path: Path) -> None:
     for at in range(len(named)):
         there.goto((tmp_path / "index.html").as_uri())
         there.locator("tbody th a").nth(at).click()
-        assert there.locator("h1").inner_text() == named[at].begin.scenario
+        # A click returns before the page's script has written the heading.
+        expect(there.locator("h1")).to_have_text(named[at].begin.scenario, timeout=30_000)
     there.goto((tmp_path / "index.html").as_uri())
     linked = there.locator("tbody a").evaluate_all("links => links.map(link => link.href)")
     assert sorted(linked) == sorted(path.as_uri() for path in tmp_path.iterdir() if path.name != "index.html")
