@@ -7,8 +7,11 @@ carries results only.
 
 from __future__ import annotations
 
+import gc
+import sys
 from collections import UserDict
 from importlib import import_module
+from types import ModuleType
 
 import click
 from failsim import __version__
@@ -95,12 +98,24 @@ Examples:
 """
 
 
+def _imported(name: str) -> ModuleType:
+    """A command's module. What it imports stays until the end, so no garbage is looked for in it, now or later."""
+    if name in sys.modules or not gc.isenabled():
+        return import_module(name)
+    gc.disable()
+    try:
+        return import_module(name)
+    finally:
+        gc.freeze()
+        gc.enable()
+
+
 class _Commands(UserDict[str, click.Command]):
     """The commands by name, each as it is listed; one that is looked up is imported."""
 
     def __getitem__(self, name: str) -> click.Command:
         home, _ = COMMANDS[name]
-        found = vars(import_module(f"failsim.cli.{home}")).values()
+        found = vars(_imported(f"failsim.cli.{home}")).values()
         return next(each for each in found if isinstance(each, click.Command) and each.name == name)
 
 

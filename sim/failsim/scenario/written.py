@@ -27,8 +27,10 @@ OPEN = {
 
 Path = tuple[str, ...]
 
-_MARKS = r"-A-Za-z0-9_+.\\/()*'\",$%=@~<>;?|\u00a1-\uffff"
-_PLAIN = re.compile(rf"[A-Za-z0-9_+.\\/\u00a1-\uffff](?:[{_MARKS} :]*[{_MARKS}])?\Z")
+_MARKS = r"-A-Za-z0-9_+.\\/()*'\",$%=@~<>;?|"
+_BEYOND = r"[^\0-\xa0\U00010000-\U0010ffff]"
+"""U+00A1 to U+FFFF, by what they are not: as a range they take a twentieth of a call's start to compile."""
+_PLAIN = re.compile(rf"(?:[A-Za-z0-9_+.\\/]|{_BEYOND})(?:[{_MARKS} :]|{_BEYOND})*+(?<![ :])\Z")
 _NO_TEXT = re.compile(
     r"([-+]?[0-9]+|0x[0-9a-fA-F]+|0o[0-7]+|[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?"
     r"|true|True|TRUE|false|False|FALSE|null|Null|NULL|~|)\Z"
