@@ -85,6 +85,8 @@ NOTHING = Block(())
 DEEPEST = 60
 BLANK = " \t,;=\v\f\u00a0"
 COMPARISONS = ("equ", "neq", "lss", "leq", "gtr", "geq")
+_SIGN = re.compile(r"&&?|\|\|?")
+_ORDINARY = re.compile(r'[^\n"^&|)<>]+')
 
 
 def read(lines: Sequence[str], at: int, expand: Callable[[str], str], line: int | None = None) -> tuple[Node, int]:
@@ -127,7 +129,7 @@ class _Reader:
         return self.text[self.at : self.at + 1]
 
     def skip(self, chars: str = BLANK) -> None:
-        while self.peek() and self.peek() in chars:
+        while (char := self.text[self.at : self.at + 1]) and char in chars:
             self.at += 1
 
     def word(self) -> str:
@@ -156,7 +158,8 @@ class _Reader:
 
     def sign(self) -> str:
         self.skip(" \t")
-        return next((sign for sign in ("&&", "||", "&", "|") if self.text.startswith(sign, self.at)), "")
+        found = _SIGN.match(self.text, self.at)
+        return "" if found is None else found[0]
 
     # --- one command
 
@@ -218,6 +221,9 @@ class _Reader:
         line, built, redirects = self.line, "", list[Redirect]()
         quoted = False
         while (char := self.peek()) and char != "\n":
+            if (ordinary := _ORDINARY.match(self.text, self.at)) is not None:
+                built, self.at = built + ordinary[0], ordinary.end()
+                continue
             if char == '"':
                 quoted = not quoted
             elif not quoted:
