@@ -4,10 +4,10 @@ import random
 
 import pytest
 from failsim.registry import KeyPath, KeyTree, Value
+from failsim.scenario.prose import reading
 from failsim.scenario.prose.commands import Claim, Instruction, Left
 from failsim.scenario.prose.naming import Thing
 from failsim.scenario.prose.places import OWNER
-from failsim.scenario.prose.reading import read
 from failsim.scenario.words import Names
 
 from tests.sentences.labelled import rows
@@ -15,6 +15,11 @@ from tests.sentences.labelled import rows
 NAMES = Names(("SQLN1", "SQLN2"), ("Print Group",), ("Spooler",))
 PORT = "reg add HKLM\\SOFTWARE\\Contoso /v Port /t REG_DWORD /d 8080 /f"
 OFF, ON = "cluster res Spooler /offline", "cluster res Spooler /online"
+
+
+def read(*given):
+    found = reading.read(*given)
+    return found and found.steps
 
 
 def typed(text):

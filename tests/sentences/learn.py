@@ -66,7 +66,8 @@ def procedures() -> Iterator[Row]:
             continue
         names = names_of(failsim.loads(procedure.cluster).cluster)
         parts = [talk.words(sentence, names, commands) for sentence, commands in said(procedure.text, names)]
-        others = [each for each in read(procedure.text, names) or () if not isinstance(each, Instruction)]
+        reading = read(procedure.text, names)
+        others = [each for each in (reading.steps if reading else ()) if not isinstance(each, Instruction)]
         if procedure.status == 0 or (len(parts) == 1 and all(each.why.endswith(NO_COMMAND) for each in others)):
             yield from ((words, procedure.status != 0) for words in parts)
 

@@ -7,8 +7,8 @@ import re
 from failsim.history.events import NO_COMMAND
 from failsim.registry import EMPTY
 from failsim.scenario.prose.commands import Claim, Instruction
+from failsim.scenario.prose.doubts import doubted
 from failsim.scenario.prose.page import RESTARTS, page_of
-from failsim.scenario.prose.placing import doubted
 from failsim.scenario.prose.reading import read
 from failsim.scenario.typed import REMARK, Typed, begins_a_command, lines
 from failsim.shells.powershell.line import knows
@@ -49,8 +49,8 @@ def shell_of(text: str, surroundings: Surroundings) -> str | None:
 
 def _is_told(text: str, surroundings: Surroundings) -> bool:
     """Whether a text says on which nodes its commands are typed, or how the cluster was."""
-    steps = read(text, surroundings.names, surroundings.registry or EMPTY) or ()
-    found = list(doubted(steps, page_of(text), surroundings.names, surroundings.node))
+    reading = read(text, surroundings.names, surroundings.registry or EMPTY)
+    found = [] if reading is None else doubted(reading, page_of(text), surroundings.names, surroundings.node)
     return any(each.nodes if isinstance(each, Instruction) else each.why != NO_COMMAND for each in found) or any(
         isinstance(each, Claim) for each in found
     )

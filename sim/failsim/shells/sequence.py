@@ -21,10 +21,10 @@ from failsim.scenario.command import (
 from failsim.scenario.command import Shell as Tool
 from failsim.scenario.prose.attached import attached
 from failsim.scenario.prose.commands import Claim, Instruction, Left, is_powershell
+from failsim.scenario.prose.doubts import doubted
 from failsim.scenario.prose.naming import Thing
 from failsim.scenario.prose.page import RESTARTS, page_of
 from failsim.scenario.prose.places import OWNER
-from failsim.scenario.prose.placing import doubted
 from failsim.scenario.prose.reading import read
 from failsim.scenario.prose.terminal import session
 from failsim.scenario.typed import LEAVES, SESSION, as_in_a_file
@@ -246,7 +246,7 @@ def prose(text: str, surroundings: Surroundings) -> Sequence | None:
     found = read(text, surroundings.names, surroundings.registry or EMPTY, lines)
     if found is None:
         return None
-    placed = _in_sessions(found, text, surroundings.names)
+    placed = found._replace(steps=list(_in_sessions(found.steps, text, surroundings.names)))
     parts = tuple(_parts(doubted(placed, page_of(text), surroundings.names, surroundings.node)))
     for part in parts:
         if isinstance(part, Part):

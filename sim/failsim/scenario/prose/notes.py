@@ -51,10 +51,14 @@ UNSURE = "whether the command is to be typed is not known"
 
 
 class Reading(NamedTuple):
-    """What is typed or told, in order, and what is taken for talk."""
+    """What is typed or told, in order, and what is taken for talk.
+
+    `apart`: the lines, from 1, that a terminal has shown or that are for another case.
+    """
 
     steps: list[Instruction | Left]
     talk: list[Said]
+    apart: frozenset[int]
 
 
 class Notes:
@@ -77,6 +81,7 @@ class Notes:
         self.given: tuple[Claim, ...] = ()
         self.out: list[Instruction | Left] = []
         self.talk: list[Said] = []
+        self.apart: set[int] = set()
         self.plan = range(0)
         self.heard = Counter[str]()
 
@@ -95,6 +100,8 @@ class Notes:
                     self.out.append(Left(at + 1, self.page.step(at), UNSURE))
             self.heard -= there
         self.heard.clear()
+        if self.not_run is not None:
+            self.apart.update(range(self.at + 1, after + 1))
 
     def hear(self, text: str) -> None:
         """Take the commands in a text as dealt with."""
@@ -176,7 +183,7 @@ class Notes:
             spared = [each for each in talk if each.clause.endswith(OTHER_CASE) and changing(each.clause)]
             steps += [Left(each.line, each.text, UNSURE) for each in spared]
             talk = [each for each in talk if each not in spared]
-        return Reading(steps, sorted(talk, key=lambda each: each.line))
+        return Reading(steps, sorted(talk, key=lambda each: each.line), frozenset(self.apart))
 
     @property
     def every(self) -> str:

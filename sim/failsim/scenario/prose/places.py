@@ -166,14 +166,6 @@ def nodes_of(sentence: str, names: Names) -> tuple[str, ...]:
     return (ANY,) if _GOES.match(sentence) and _SOME.search(sentence) else ()
 
 
-def only_of_others(text: str, node: str, names: Names) -> bool:
-    """Whether a text speaks of another node than this one, and not of this."""
-    mentioned = _mentioned(text, names)
-    return node not in mentioned and bool(
-        mentioned or re.search(r"\b(?:passive|standby|partner)\b", text, re.IGNORECASE)
-    )
-
-
 def by_role(text: str) -> bool:
     """Whether a text names a node by what it hosts, or does not."""
     return bool(_OWNER.search(text) or _OTHER.search(text))

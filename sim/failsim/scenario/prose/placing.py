@@ -3,19 +3,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
 
 from failsim.scenario.prose.acting import plain
 from failsim.scenario.prose.commands import (
     Instruction,
-    Left,
 )
 from failsim.scenario.prose.naming import tokens
-from failsim.scenario.prose.notes import EDITS, Notes
-from failsim.scenario.prose.page import Page
-from failsim.scenario.prose.places import ANY, OTHER, nodes_of, only_of_others, only_says_where
-from failsim.scenario.typed import REMARK
-from failsim.scenario.words import Names
+from failsim.scenario.prose.notes import Notes
+from failsim.scenario.prose.places import ANY, OTHER, nodes_of, only_says_where
 from msgspec.structs import replace
 
 _DITTO = re.compile(
@@ -46,37 +41,7 @@ _AGAIN = re.compile(
 )
 """What refers to steps that are known, and says more."""
 
-_TOPIC = re.compile(r"[:(\u2013]|\s(?:-|for|on)\s|\s(?:changes?|steps)\Z")
-"""What stands between a node and the rest of a heading: `Steps for DB2`."""
-
 _REMAINING = re.compile(r"\b(?:other|remaining)\b", re.IGNORECASE)
-
-
-def doubted(found: Iterable[Instruction | Left], page: Page, names: Names, node: str) -> Iterator[Instruction | Left]:
-    """All that was found, and at its end the edits beside or above which another node is named than theirs.
-
-    `node`: where that is typed of which the text does not say it.
-    """
-    understood, doubts = set[int](), []
-    for each in found:
-        if isinstance(each, Instruction) and EDITS.match(each.text) and each.line not in understood:
-            command, (there, *more) = each.text.strip(), each.nodes or (node,)
-            above = "" if each.nodes or each.line - 1 in understood else page.at(each.line - 2)
-            said = (f"{above} {page.at(each.line - 1)}", _part_for_a_node(page, each.line, names))
-            others = any(only_of_others(text.replace(command, ""), there, names) for text in said if command in text)
-            if others and there in names.nodes and not more:
-                doubts.append(Left(each.line, command, f"whether that is typed on {there} is not known"))
-        if not REMARK.match(each.text):
-            understood.add(each.line)
-        yield each
-    yield from doubts
-
-
-def _part_for_a_node(page: Page, after: int, names: Names) -> str:
-    """The text from the last heading up to a line, if that heading names a node."""
-    first = next(filter(page.is_title, reversed(range(after))), None)
-    placed = first is not None and any(only_says_where(part, names) for part in _TOPIC.split(page.at(first)))
-    return "\n".join(page.lines[first:after]) if placed else ""
 
 
 class Placing:

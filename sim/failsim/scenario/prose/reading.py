@@ -64,12 +64,12 @@ _HALF_A_DAY = 12 * 60
 
 def read(
     text: str, names: Names, tree: KeyTree = EMPTY, files: Mapping[str, int] = MappingProxyType({})
-) -> list[Instruction | Left] | None:
+) -> Reading | None:
     """What the text has typed, in order; None: it has no prose, and is typed as it stands.
 
     `tree`: HKEY_LOCAL_MACHINE as it stands, whose names a sentence may use. `files`: where those in it began.
     """
-    return list(_read(text, names, tree, tuple(files.items())).steps) if files or page_of(text).is_prose else None
+    return _read(text, names, tree, tuple(files.items())) if files or page_of(text).is_prose else None
 
 
 def talk_in(text: str, names: Names, tree: KeyTree) -> dict[int, str]:
@@ -149,6 +149,7 @@ class _Reader:
         """One line outside of fences; answers with the next that is not part of it."""
         line = self.page.lines[at]
         if self.pasted.shown and (after := self.pasted.output(at)) > at:
+            self.notes.apart.update(range(at + 1 + self.page.is_answer(at), after + 1))  # `whoami` may say where
             return after
         mark = MARK.match(line)
         rest = line[mark.end() :] if mark is not None else line.strip()
