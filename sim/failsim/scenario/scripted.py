@@ -19,12 +19,28 @@ from failsim.scenario.model import After, Fault, FaultKind, Scenario, Script, St
 from failsim.scenario.not_here import PROMPT
 from failsim.scenario.runbook import SURVIVES, Runbook, as_text, written_span
 from failsim.scenario.typed import as_in_a_file, behind_prompts, in_sessions, lines, text_of
+from failsim.scenario.words import find
 from failsim.shells.starting import ENDINGS, start
 from failsim.shells.surroundings import Surroundings, SyntaxProblem, names_of
 from msgspec.structs import replace
 
 AFTERWARDS = 30_000_000
 """How long after the script the node that hosts what it changed loses power, where no pace is given."""
+
+
+_HEAD = re.compile(r"(?:\s|<#(?s:.*?)#>|@echo off|(?:#|::|@?rem\b).*)*+", re.IGNORECASE)
+_RUN_ON = re.compile(
+    r"^[^\w\n]*(?:(?:rem|please|must|to|be)\s+)*(?:run|executed?)\s+(?:(?:this|it|me|script|only|locally)\s+)*"
+    r"on:?\s+([\w-]+)(?:\s+(?:only|as \w+))?[^\w\n]*$",
+    re.IGNORECASE | re.MULTILINE,
+)
+
+
+def _meant_for(text: str, nodes: tuple[str, ...]) -> str:
+    """The node that the remarks above a script name, `# Run this on DB2`, or else the first."""
+    head = _HEAD.match(text)
+    said = None if head is None else _RUN_ON.search(head[0])
+    return (None if said is None else find(said[1], nodes)) or nodes[0]
 
 
 def is_script(file: str) -> bool:
@@ -97,7 +113,7 @@ class Scripted:
         self._source = Beside(file, Path(file).parent)
         self._source.code_page = cluster.code_page
         text = text_of(data, file, cluster.code_page).replace("\r\n", "\n")
-        node = on or cluster.cluster.nodes[0]
+        node = on or _meant_for(text, cluster.cluster.nodes)
         files = self._source.named_in(text)
         for name, found in files.items():
             with suppress(ScenarioError):  # the run says what cannot be imported, if it comes to that

@@ -292,9 +292,8 @@ def waited(text: str) -> tuple[str, str] | None:
     found = _WAITS.match(text)
     if found is None:
         return None
-    return f"timeout /t {(_COUNTS.get(found[1].lower()) or int(found[1])) * _SECONDS[found[2].lower()]}", text[
-        found.end() :
-    ]
+    seconds = (_COUNTS.get(found[1].lower()) or int(found[1])) * _SECONDS[found[2].lower()]
+    return f"timeout /t {seconds}", text[found.end() :]
 
 
 _SECONDS = {"s": 1, "m": 60, "h": 3600}

@@ -12,7 +12,7 @@ from failsim.history.events import NO_COMMAND
 from failsim.scenario.prose.commands import Claim
 from failsim.scenario.prose.lexicon import words_of
 from failsim.scenario.prose.naming import Thing, Token, tokens
-from failsim.scenario.words import Names
+from failsim.scenario.words import Names, find
 
 _LEADS = words_of("""
     check verify confirm ensure make sure see wait until till for once when after as soon while with since now
@@ -74,6 +74,19 @@ _ACTIVE = words_of("active owning owner current primary")
 _PASSIVE = words_of("passive standby inactive secondary")
 
 
+_FIELD = re.compile(r"\W*(?:current\s+)?(?P<of>\w+)(?:\s+(?:node|server))?\W*:\W*(?P<node>\w[\w-]*)\W*", re.IGNORECASE)
+
+
+def of_form(line: int, text: str, names: Names) -> Claim | None:
+    """`Passive node: DB2`, of the one role there is, at the head of a form."""
+    found = _FIELD.fullmatch(text)
+    node = None if found is None else find(found["node"], names.nodes)
+    if found is None or node is None or len(names.groups) != 1 or found["of"].lower() not in _ACTIVE | _PASSIVE:
+        return None
+    denied = found["of"].lower() in _PASSIVE
+    return Claim(line, text, NO_COMMAND, thing=Thing("Group", names.groups[0]), node=node, denied=denied)
+
+
 def of_node(line: int, whole: str, text: str, names: Names, about: Sequence[Thing]) -> tuple[list[Claim], str]:
     """`DB1 is the active node`, `on DB1, the active node, ...`, and what else it says."""
     found = _ROLE_OF_NODE.fullmatch(text)
@@ -110,6 +123,8 @@ def claimed(line: int, whole: str, text: str, names: Names, about: Sequence[Thin
     node, words = _place(words)
     waits = re.search(r"\b(?:wait|until)\b", text, re.IGNORECASE) is not None
     things = [each for each in words if isinstance(each, Thing)] or [each for each in about if waits]
+    if waits and not things and len(names.groups) == 1:
+        things = [Thing("Group", names.groups[0])]
     said = [each for each in words if isinstance(each, str) and each not in _FILLS and each != "and"]
     negated = said[:1] in (["not"], ["no"])
     states = {_STATES.get(each, "") for each in said[negated:]}

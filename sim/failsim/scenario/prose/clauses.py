@@ -23,7 +23,7 @@ def whole(text: str) -> str:
 _CONDITION = re.compile(r"\W*(?:only\s+)?(?:if|in case|unless|should|provided|in the event)\b", re.IGNORECASE)
 _JOINT = re.compile(r"\s*,\s+(?:and\s+then\s+|and\s+|then\s+)?|\s+(?:and\s+then|and|then)\s+|:\s+", re.IGNORECASE)
 _UNFINISHED = re.compile(r"\b(?:if|unless|not|never|don't)\b", re.IGNORECASE)
-_ALSO_BEGIN = words_of("wait right-click repeat do check verify make")
+_ALSO_BEGIN = words_of("wait right-click repeat do check verify make log rdp sign")
 
 
 def clauses(text: str) -> list[str]:

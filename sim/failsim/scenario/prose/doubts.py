@@ -13,6 +13,7 @@ from __future__ import annotations
 import re
 from bisect import bisect_left
 from collections.abc import Collection, Iterator
+from functools import partial
 from itertools import pairwise
 
 from failsim.scenario.prose.acting import done
@@ -92,7 +93,8 @@ class _Doubts:
         found, self.apart, self.talk = reading.steps, reading.apart, {each.line for each in reading.talk}
         self.typed = [each for each in found if isinstance(each, Instruction) and not REMARK.match(each.text)]
         self.told = {each.line for each in found if type(each) is Left}
-        self.claims = [each for each in found if isinstance(each, Claim)]
+        # `Passive node: DB2` may head what is typed there, so it explains nothing.
+        self.claims = [each for each in found if isinstance(each, Claim) and not (each.denied and ":" in each.text)]
         self.claims += [claim for each in found for claim in each.given]
         self.said = {line: "" if line in self.apart else text for line, text in enumerate(page.lines, 1)}
         self.by_line: dict[int, list[Instruction]] = {}
@@ -127,8 +129,8 @@ class _Doubts:
         """
         if any(each.node == there for each in edit.given):
             return ()  # `if the role is on DB1, run this there`
-        above = range(edit.line, 0, -1)
-        placed = next((line for line in above if _named(there, self.said[line]) or by_role(self.said[line])), edit.line)
+        says_it = partial(_named, there) if there in self.names.nodes else by_role
+        placed = next((line for line in range(edit.line, 0, -1) if says_it(self.said[line])), edit.line)
         later = [each for each in self.typed if each.line > edit.line]
         near = set(range(placed + 1, later[0].line if later else 0))
         if all(each.nodes in ((), edit.nodes) for each in later):

@@ -44,8 +44,10 @@ _HASH = re.compile(rf"{_ITEM}#\s+(?P<rest>\S.*)")
 
 
 PLACED = re.compile(
-    rf"{_ITEM}(?://|::|rem\b|<!--|[#=]+)\s*(?:(?:now|then|run|type|log|connect|rdp|on|at|to|node|server|host)\W+)*"
-    r"(?P<node>[A-Za-z][\w-]*\d[\w-]*)\W*",
+    rf"{_ITEM}(?://|::|rem\b|<!--|[#=]+)\s*(?:(?:now|then|please|run|type|execute|do|this|these|the|following|commands?"
+    r"|log|connect|rdp|on|at|to|node|server|host)\W+)*"
+    r"(?P<node>[A-Za-z][\w-]*\d[\w-]*|(?<=\bon the )(?:passive|standby|active)\s+(?:node|server))"
+    r"(?:\W+(?:only|please))?\W*",
     re.IGNORECASE,
 )
 """`## DB2`, `rem on DB2`: whoever types what stands below it does so there."""

@@ -29,10 +29,12 @@ _SHOWS = re.compile(r"(?<=\S)\s+(?:->|=>|\u2192)\s[^\"']*\Z")
 """What a plan expects behind a command: `reg query ... -> 104`."""
 
 EDITS = re.compile(
-    r"\s*(?:reg(?:\.exe)?\s+(?:add|delete|import|restore|copy)\s+(?!\"?\\\\)|(?:Set|New|Remove|Rename|Clear)-Item)",
+    r"(?!\s*(?:#|::|@?(?:rem|echo)\b))(?:(?!\b(?:Invoke-Command|icm|psexec|winrs|ssh|wmic)\b).)*?(?<![\w-])"
+    r"(?:reg(?:\.exe)?\"?\s+(?:add|delete|import|restore|copy)\s++(?![\"']?\\\\)|regedit(?:\.exe)?\s+[-/]s\s"
+    r"|(?:Set|New|Remove|Rename|Clear)-Item|(?:sp|rp|ni|ri)\s.*HKLM:|Registry\]::SetValue)",
     re.IGNORECASE,
 )
-"""What edits the registry of the machine where it is typed."""
+"""What edits the registry of the machine where it is typed, also behind a pipe, a condition or `cmd /c`."""
 
 _WHERE = {
     ANY: "on which node that is typed is not known",

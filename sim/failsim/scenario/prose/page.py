@@ -203,6 +203,8 @@ def spoken(text: str) -> list[str]:
     """`Type: reg add ...`, `run "net stop x"`."""
     for found in COMMAND.finditer(text):
         before = text[: found.start()]
+        if found[0].lower().startswith("cluster ") and "/" not in text[found.start() :]:
+            continue  # `on the active cluster node with ...`
         if _LEADS_IN.search(before) or before.rstrip().endswith(":") or _only_where(before):
             rest = text[found.start() :].rstrip(" .")
             return [rest.rstrip("\"'\u201d") if before[-1:] in ('"', "'", "\u201c") else rest]
@@ -219,10 +221,11 @@ def _only_where(before: str) -> bool:
 
 _NAMED = re.compile(
     rf"\s*(?:[A-Za-z][\w-]+[>#]|\[[A-Za-z][\w-]+\])\s*(?={COMMAND.pattern})"
-    rf"|\s*(?={COMMAND.pattern}).*\s\((?:on\s+)?[A-Za-z][\w-]*\d[\w-]*\)\s*\Z",
+    rf"|\s*(?={COMMAND.pattern}).*\s\((?:on\s+)?[A-Za-z][\w-]*\d[\w-]*\)\s*\Z"
+    rf"|\s*(?={COMMAND.pattern}).*\s(?:\#|&\s*rem)\s+(?:run\s+)?on\s+[A-Za-z][\w-]*\d[\w-]*\s*\Z",
     COMMAND.flags,
 )
-"""A command with a name before or behind it: `DB2> reg add ...`, `[DB2] reg add ...`, `reg add ... (DB2)`."""
+"""A command with a name beside it: `DB2> reg add ...`, `[DB2] reg add ...`, `reg add ... (DB2)`, `# on DB2`."""
 
 _SPEAKS = re.compile(r"\W*[A-Z][a-z']+,?\s+(?:[a-z']+[,:]?\s+){2,}")
 _SENTENCE = re.compile(r"[\w'\u2019,.;:()/\"!?%&+\u2013-]+")

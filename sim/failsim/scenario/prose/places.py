@@ -60,7 +60,7 @@ _ALL = re.compile(
     re.IGNORECASE,
 )
 _OWNER = re.compile(
-    rf"(?<!non-)\b(?:active|owning|owner|current|primary)\s+(?:{_MACHINE}|owner|one)\b"
+    rf"(?<!non-)\b(?:active|owning|owner|current|primary|live)\s+(?:cluster\s+)?(?:{_MACHINE}|owner|one)\b"
     r"|(?<!non-)\bowner\s?node\b|\b(?:shown|listed|named|displayed|given)\s+(?:there\s+)?(?:as|under|in|at|by)\b.*\bowner"
     rf"|{_MACHINE}\s+(?:(?:that|which)\s+)?(?:currently\s+)?(?:owns|hosts|runs|has|owning|hosting|running)\b"
     rf"|\bowner\s+of\s+(?:the\s+)?(?:[\w-]+\s+){{0,3}}(?:role|group|service|resource|instance)\b"
@@ -158,6 +158,8 @@ def nodes_of(sentence: str, names: Names) -> tuple[str, ...]:
     placed = re.search(rf"\b({'|'.join(_PLACES)})\s+{_MACHINE}\b", sentence, re.IGNORECASE)
     if placed is not None and _PLACES.index(placed[1].lower()) < len(names.nodes):
         return (names.nodes[_PLACES.index(placed[1].lower())],)
+    if left_out:  # `not on DB1`
+        return (ANY,)
     if _OWN.search(sentence) or _is_stranger(sentence, names):
         return (OUTSIDE,)
     called = _CALLED.match(sentence)
@@ -183,7 +185,8 @@ def _are_listed(text: str, nodes: tuple[str, ...]) -> bool:
 def _is_stranger(sentence: str, names: Names) -> bool:
     """Whether a sentence that names no node has a name like theirs: `on DB3`, where there are DB1 and DB2."""
     stems = {node.lower().rstrip("0123456789") for node in names.nodes}
-    return not stems.isdisjoint(re.findall(r"\b(?:on|to|at)\s+([\w-]+?)\d+\b", sentence.lower()))
+    alike = re.findall(r"\b(?:on|to|at)\s+(([\w-]+?)\d+)\b", sentence.lower())
+    return any(stem in stems and find(name, names.nodes) is None for name, stem in alike)
 
 
 def _others(sentence: str, names: Names, count: int) -> tuple[str, ...]:
@@ -247,9 +250,9 @@ _HOSTING = words_of("that which currently owns hosts hosting owner role group re
 
 _GOING = words_of("""
     only just step then next first log connect rdp ssh open sign go run type enter execute to into in and a an with your
-    this same of as administrator
+    this same of as administrator perform locally
     prompt console session command elevated remote desktop via from following commands below both all each every other
-    nodes servers machines active passive standby owning second of cluster
+    nodes servers machines active passive standby owning current live second of cluster
 """)
 
 

@@ -20,6 +20,7 @@ from types import MappingProxyType
 from failsim.registry import EMPTY, KeyTree
 from failsim.scenario.not_here import PROMPT
 from failsim.scenario.prose.attached import attached
+from failsim.scenario.prose.claims import of_form
 from failsim.scenario.prose.commands import (
     LIKE_A_COMMAND,
     Instruction,
@@ -51,8 +52,8 @@ _DATA = ("json", "xml", "yaml", "ini", "output")
 _SPEAKER = re.compile(r"@?([A-Z][a-z]+)(?:,?\s+(?:\w+day,?\s+)?\d{1,2}:\d\d(?::\d\d)?(?::|\s)\s*|:\s+|\s{3,})(?=\S)")
 """`Bea: fail back to DB1`, `Bea 10:04  done`: who does it, or says it."""
 
-_BEHIND = re.compile(r"\s+\((?:on\s+)?([\w-]+)\)\s*\Z", re.IGNORECASE)
-"""`reg add ... (DB2)`."""
+_BEHIND = re.compile(r"\s+(?:\((?:on\s+)?(?=[\w-]+\))|(?:#|&\s*rem)\s+(?:run\s+)?on\s+)([\w-]+)\)?\s*\Z", re.IGNORECASE)
+"""`reg add ... (DB2)`, `reg add ... # on DB2`."""
 
 _BARE_PLACE = re.compile(r"(?:\(|on\s|\w+:).*[^:]\Z", re.IGNORECASE)
 _CHAT = re.compile(r"\s*\[\d{1,2}:\d{2}(?::\d{2})?\]\s+[\w.-]+(?:\s\w+)?:\s+")
@@ -161,6 +162,11 @@ class _Reader:
             self.notes.given = ()
             self.notes.not_run = None if self.notes.not_run == "step" else self.notes.not_run
             self.order(at)
+        field = of_form(at + 1, rest, self.names)
+        if field is not None and not self.notes.not_run and not self.notes.every:  # behind commands it heads others
+            self.notes.out.append(field)
+            self.notes.where = self.notes.where if field.denied else (field.node,)
+            return at + 1
         speaker = _SPEAKER.match(rest)
         chat = _CHAT.match(line)
         if chat is not None:

@@ -82,7 +82,7 @@ _LEADS = words_of("follows following below this these run type use undo roll rol
 """Words with which a sentence points to the commands below it."""
 
 _BACK_OUT = re.compile(
-    r"\W*(?:\d[\d.]*\s+)?(?:roll[- ]?back|back[- ]?out|fall[- ]?back|undo|troubleshooting"
+    r"\W*(?:\d[\d.]*\s+)?(?:roll[- ]?back|back[- ]?out|fall[- ]?back|undo|reversion|contingency|troubleshooting"
     r"|(?:recovery|emergency)(?!\s+(?!plan|step|procedure|instruction|roll|back|if|in case)\w))\b"
     r"(?:(?:[^.]|\.(?=\d))*|[^.:]*:.*)\Z",
     re.IGNORECASE,

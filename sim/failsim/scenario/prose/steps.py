@@ -47,6 +47,11 @@ _IN_TURN = re.compile(
 )
 """What says of a command no more than that it is the next."""
 
+_LEFT_SO = re.compile(r"\A\W*(?:leave|keep)\s", re.IGNORECASE)
+"""`Leave the role online and run ...` counts on that state."""
+
+_TYPE_IT = re.compile(r"\W*(?:(?:only|then|now|next|please|just|finally)\W+)*(?:run|type|execute|enter)\W*", re.I)
+
 
 class Steps:
     """What was named last: the `role`, the `.reg` `file`, and the key that a checkpoint has `replicated`."""
@@ -164,5 +169,5 @@ class Steps:
     def beside(self, at: int, text: str, commands: str) -> None:
         """What is said beside commands."""
         text = self.state(at, _IN_TURN.sub("", text))
-        if not self.claim(at, text):
+        if not (_TYPE_IT.fullmatch(text) or self.claim(at, _LEFT_SO.sub("", text))):
             self.notes.doubt(at, text, commands)
