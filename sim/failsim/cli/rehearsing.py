@@ -6,7 +6,7 @@ import json
 import re
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 import click
@@ -15,17 +15,17 @@ from failsim.checkpoint.policy import Policy
 from failsim.cli import options
 from failsim.cli.ending import fail, note, status
 from failsim.cli.exploring import interrupted, search_all
+from failsim.cli.fixing import fix
 from failsim.cli.importing import load_cluster
 from failsim.cli.options import runs_of
 from failsim.cli.output import print_json, write
 from failsim.explore.check import Check
-from failsim.explore.corrected import corrected, shell_of
+from failsim.explore.corrected import corrected
 from failsim.explore.disturbances import disturbed as disturbances
 from failsim.explore.search import AT_MOST
-from failsim.judge.doubts import of_another_cluster
 from failsim.judge.verdict import Verdict
 from failsim.report.check import show_check, show_disturbed
-from failsim.report.findings import NOT_RUN, WARNING, Finding, as_lines, as_sarif, findings, of_schedules
+from failsim.report.findings import Finding, as_lines, as_sarif, findings, of_schedules
 from failsim.report.page.procedure import procedure_page
 from failsim.report.runbook import show_runbook
 from failsim.report.talk import show_talk, talk_as_json, talk_as_lines
@@ -102,35 +102,33 @@ def runbook(
     survives, or a later line replaces it; 1: one is undone, also where a later line makes it again, and its line is
     named; 3: a line was not run, so nothing is promised, or --check has not decided it.
     """
-    if every and seed is not None:
-        raise click.UsageError("--check and --seed exclude each other: a seed is one schedule; give one")
-    if (at_most, jobs, within) != (None, None, None) and not every:
-        raise click.UsageError("--at-most, --within and --jobs go with --check; add it, or leave them out")
-    if disturbed and not every:
-        raise click.UsageError("--disturbed goes with --check; add it, or leave it out")
-    if disturbed and fixes:
-        raise click.UsageError("--disturbed tries a text as it is; leave out --fix")
+    bounded = (at_most, jobs, within) != (None, None, None)
+    for wrong, why in (
+        (every and seed is not None, "--check and --seed exclude each other: a seed is one schedule; give one"),
+        (bounded and not every, "--at-most, --within and --jobs go with --check; add it, or leave them out"),
+        (disturbed and not every, "--disturbed goes with --check; add it, or leave it out"),
+        (fixes and disturbed, "--disturbed tries a text as it is; leave out --fix"),
+        (fixes and page is not None, "--page has the corrected text in it; leave out --fix"),
+        (fixes and as_json, "--fix prints a text and nothing else; leave out --json"),
+        (fixes and form is not None, "--fix and --format exclude each other: each prints its own; give one"),
+    ):
+        if wrong:
+            raise click.UsageError(why)
     under = load_cluster(cluster, profile)
     file, text = ("<stdin>", sys.stdin.buffer.read()) if file == "-" else (file, None)
     if pace is None and every and not is_script(file):
         pace = PACES
-    if page is not None and fixes:
-        raise click.UsageError("--page has the corrected text in it; leave out --fix")
-    if fixes and as_json:
-        raise click.UsageError("--fix prints a text and nothing else; leave out --json")
-    if fixes and form is not None:
-        raise click.UsageError("--fix and --format exclude each other: each prints its own; give one")
+    how = (policy, None, at_most or AT_MOST, jobs or 1, within)
+
+    def rehearse(other: str | bytes | None) -> Scenario:
+        return api.runbook(file, under, text=other, on=on, pace=pace)
+
     try:
-        if fixes:
-
-            def explored(made: str) -> Check:
-                found = api.runbook(file, under, text=made, on=on, pace=pace)
-                return search_all(found, policy, None, at_most or AT_MOST, jobs or 1, within)
-
-            with runs_of(under):
-                return _fix(file, under, text, on, None if every else pace, policy, explored if every else None)
         with runs_of(under):
-            found = api.runbook(file, under, text=text, on=on, pace=pace)
+            if fixes:
+                explored = (lambda made: search_all(rehearse(made), *how)) if every else None
+                return fix(file, under, text, on, None if every else pace, policy, explored)
+            found = rehearse(text)
     except ScenarioError as error:
         fail(str(error))
     except ValueError as error:
@@ -139,7 +137,7 @@ def runbook(
         note(line)
     if out is not None:
         _write(out, found)
-    how, begun = (policy, None, at_most or AT_MOST, jobs or 1, within), time.monotonic()
+    begun = time.monotonic()
     result = search_all(found, *how, since=begun) if every else None
     meanwhile: dict[str, Check] = {}
     for what, other in disturbances(found, policy) if disturbed else ():
@@ -155,9 +153,7 @@ def runbook(
         better = None
         if status([verdict]) == 1:
             with runs_of(under):
-                made, then = corrected(
-                    given, lambda other: api.runbook(file, under, text=other, on=on, pace=pace), policy
-                )
+                made, then = corrected(given, rehearse, policy)
             better = made if status([then]) == 0 else None
         shown = procedure_page(verdict, given, better, _rests_on(under, pace, file, result), talk)
         write(page, shown.encode("utf-8", "surrogatepass"))
@@ -182,7 +178,7 @@ def _print_findings(found: list[Finding], file: str, talk: dict[int, str], form:
 def _shortest(result: Check) -> Iterator[Verdict]:
     """The shortest run to each failure, and to each fate of a write."""
     fates = (shown for writes in result.writes.values() for shown in writes.fates.values())
-    for token in dict.fromkeys(shown.replay for shown in (*result.failing.values(), *fates)):
+    for token in dict.fromkeys(shown.replay for shown in (*result.failing.values(), *fates) if shown.replay):
         yield api.replay(token, result.scenario)
 
 
@@ -209,62 +205,6 @@ def _rests_on(cluster: Scenario, pace: str | None, file: str, result: Check | No
         yield from (f"Explored: {line}" for line in result.failures or result.left)
 
 
-_SIGNS = {"cmd": "@rem", "powershell": "#", "prose": "//"}
-_MARKED = re.compile(r"\A(?:@rem|#|//) NOT (?:CORRECTED|DECIDED|PROVED)\b.*\n")
-"""The first line of a text that is no correction."""
-
-
-def _fix(
-    file: str,
-    cluster: Scenario,
-    text: bytes | None,
-    on: str | None,
-    pace: str | None,
-    policy: Policy | None,
-    explored: Callable[[str], Check] | None,
-) -> int:
-    """Print the corrected text; where it is none, or nobody knows, its first line says so, and the status.
-
-    `explored`: every schedule of a text, if it is to be proved.
-    """
-    given = text_of(read_bytes(Path(file), file, RUNBOOK_FILE) if text is None else text, file)
-
-    def rehearse(other: str) -> Scenario:
-        return api.runbook(file, cluster, text=other, on=on, pace=pace)
-
-    made, verdict = corrected(_MARKED.sub("", given.replace("\r\n", "\n")), rehearse, policy)
-    said, ending, told = _left(verdict), status([verdict]), list[str]()
-    if explored is not None and not said:
-        result = explored(made)
-        told = [f"not proved: {line}" for line in result.failures or result.left]
-        ending, said = {True: 0, False: 1, None: 3}[result.passed], "" if result.passed else "NOT PROVED"
-        if result.passed:
-            told = [f"proved: it loses nothing, in any of {result.schedules:,} schedules"]
-    if said:
-        made = f"{_SIGNS[shell_of(rehearse(made))]} {said}\n{made}"
-        verdict = api.run(rehearse(made), policy=policy)  # whose lines are those of the text as it is printed
-    click.echo(made.replace("\n", "\r\n") if "\r\n" in given else made, nl=not made.endswith("\n"))
-    for line in (*talk_as_lines(taken_for_talk(rehearse(made)), file), *as_lines(findings(verdict), file), *told):
-        note(line)
-    keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values()) if made != given else ()
-    for other in dict.fromkeys(of_another_cluster(verdict.begin, key) for key in keys):
-        if other is not None:  # to protect it here may be worse than to lose it
-            note(f"{file}: {other}")
-    return ending
-
-
-def _left(verdict: Verdict) -> str:
-    """What a text that has been corrected as far as possible still loses, or nobody knows; empty: nothing."""
-    found = [(line + 1, fate) for line, fate, _ in findings(verdict) if fate != WARNING]
-    lost, unread = (sorted({line for line, fate in found if (fate == NOT_RUN) is kind}) for kind in (False, True))
-    if not found:
-        return ""
-    lines = f"line{'s' * (len(lost or unread) > 1)} {', '.join(map(str, lost or unread))}"
-    if lost:
-        return f"NOT CORRECTED, do not use it: {lines} would still be undone, or fail"
-    return f"NOT DECIDED: what {lines} would do is not known, so something may still be lost"
-
-
 def _write(name: str, scenario: Scenario) -> None:
     if not scenario.text:
         fail(f"failsim: --scenario {name}: text or cluster reads files beside it, which a new file would not find")
@@ -281,7 +221,9 @@ def _tell(
     results = [result, *meanwhile.values()]
     if form is not None:
         runs = (run for each in results if each is result or each.failing for run in _shortest(each))
-        _print_findings(of_schedules(runs, (line for each in results for line in each.left)), name, talk, form)
+        broken = (why for each in results for why, shown in each.failing.items() if not shown.replay)
+        left = (*broken, *(line for each in results for line in each.left))
+        _print_findings(of_schedules(runs, left), name, talk, form)
     elif as_json:
         print_json([{**document, **({"disturbed": others} if others else {})}])
     else:
