@@ -77,14 +77,18 @@ class Stage:
 
 
 class Process:
-    """What a PowerShell has for itself. `drives`: the keys where its own begin, by their names in small letters."""
+    """What a PowerShell has for itself. `drives`: the keys where its own begin, by their names in small letters.
 
-    __slots__ = ("drives", "environment", "location")
+    `scope`: what the blocks that were sent to it have set.
+    """
+
+    __slots__ = ("drives", "environment", "location", "scope")
 
     def __init__(self) -> None:
         self.environment: dict[str, Any] = {}
         self.location: list[str] = [FOLDER]
         self.drives: dict[str, str] = {}
+        self.scope = Scope(None)
 
 
 class Run:

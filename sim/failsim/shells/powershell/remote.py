@@ -2,7 +2,7 @@
 
 Sources:  the pages of Invoke-Command, New-PSSession and Enter-PSSession (not to be called from a script, which goes on
           where it is: PowerShell issues 16292 and 16350), about_Remote_Variables. An error that ends the block does not
-          end the script.
+          end the script. A session keeps variables and functions from block to block (about_PSSessions).
 """
 
 from __future__ import annotations
@@ -21,11 +21,17 @@ from failsim.shells.powershell.values import NOTHING, Block, Thing, Trouble, Unk
 SESSION = "System.Management.Automation.Runspaces.PSSession"
 
 
-def _machines(shell: Shell, given: dict[str, Any]) -> list[str]:
-    """The machines that are named, or that sessions lead to."""
-    named = [text_of(name) for name in _given(given, "ComputerName")]
-    sessions = (each_one for each_one in _given(given, "Session") if isinstance(each_one, Thing))
-    return [*named, *(text_of(each_one.get("ComputerName")) for each_one in sessions)]
+def _machines(given: dict[str, Any]) -> list[tuple[str, int | None]]:
+    """The machines that are named, or that sessions lead to, each with the id of its session."""
+    sessions = (one for one in _given(given, "Session") if isinstance(one, Thing))
+    return [
+        (text_of(one.get("ComputerName")), one.get("Id")) if _is_session(one) else (text_of(one), None)
+        for one in (*_given(given, "ComputerName"), *sessions)
+    ]
+
+
+def _is_session(value: Any) -> bool:
+    return isinstance(value, Thing) and value.kind == SESSION
 
 
 def _given(given: dict[str, Any], name: str) -> list[Any]:
@@ -39,11 +45,13 @@ def node_of(shell: Shell, name: str) -> str | None:
 
 def session(shell: Shell, stage: Stage, _: Any) -> None:
     """`New-PSSession`: an object that remembers where it leads."""
-    names = _machines(shell, stage.given) or [shell.node or shell.surroundings.node]
-    shell.write(
-        [Thing(SESSION, (("ComputerName", name), ("State", "Opened"), ("Name", name)), name) for name in names],
-        stage.out,
-    )
+    opened = []
+    for name, _ in _machines(stage.given) or [(shell.here, None)]:
+        number = len(shell.processes)
+        shell.processes[number] = Process()
+        said = (("Id", number), ("ComputerName", name), ("State", "Opened"), ("Name", name))
+        opened.append(Thing(SESSION, said, name))
+    shell.write(opened, stage.out)
 
 
 def invoke(shell: Shell, stage: Stage, item: Any) -> None:
@@ -53,7 +61,7 @@ def invoke(shell: Shell, stage: Stage, item: Any) -> None:
     block = stage.given.get("ScriptBlock")
     if "FilePath" in stage.given:
         block = evaluated.script(shell, text_of(stage.given["FilePath"]), stage.call.line, ".ps1")
-    machines = [name for name in _machines(shell, stage.given) if name.strip()]
+    machines = [(name, number) for name, number in _machines(stage.given) if name.strip()]
     somewhere = "ComputerName" in stage.given or "Session" in stage.given
     if not isinstance(block, Block) or (somewhere and not machines):
         what = (
@@ -67,7 +75,7 @@ def invoke(shell: Shell, stage: Stage, item: Any) -> None:
     if not machines:
         shell.call_block(block, item, stage.out, given, own=True)
         return
-    for name in reversed(machines):
+    for name, number in reversed(machines):
         node = node_of(shell, name)
         if node is None:
             text = f"[{name}] Connecting to remote server {name} failed: {shell.surroundings.astray(name)}."
@@ -76,7 +84,7 @@ def invoke(shell: Shell, stage: Stage, item: Any) -> None:
             if changes:
                 pass_over(shell, stage.call.text, shell.surroundings.astray(name), stage.call.line)
             continue
-        shell.frames.append(Then("remote", [stage, block, given, node], _reach(node)))
+        shell.frames.append(Then("remote", [stage, block, given, node, number], _reach(node)))
 
 
 def enter(shell: Shell, stage: Stage, item: Any) -> None:
@@ -84,7 +92,7 @@ def enter(shell: Shell, stage: Stage, item: Any) -> None:
     from failsim.shells.powershell import doubt  # noqa: PLC0415 - it needs all cmdlets
 
     if doubt.next_change(shell, stage.call.line) is not None:
-        there = (_machines(shell, stage.given) or [text_of(item) if item is not NOTHING else "NODE"])[0]
+        there = next((name for name, _ in _machines(stage.given)), text_of(item) if item is not NOTHING else "NODE")
         right = f"'Invoke-Command {there} {{ ... }}' would run them there"
         why = f"in a script the lines below it run on {shell.here} all the same; {right}"
         pass_over(shell, stage.call.text, why, stage.call.line)
@@ -134,16 +142,20 @@ def apart(shell: Shell) -> Scope:
     return scope
 
 
-def _remote_then(shell: Shell, stage: Stage, block: Block, given: list[Any], node: str) -> None:
+def _remote_then(shell: Shell, stage: Stage, block: Block, given: list[Any], node: str, number: int | None) -> None:
     answer = shell.answer
     if answer is not None and answer.error:
         text = f"[{node}] Connecting to remote server {node} failed."
         shell.complain(Trouble("NetworkPathNotFound,PSSessionStateBroken", text), stage.action)
         return
-    scope = apart(shell)
+    process = Process() if number is None else shell.processes.setdefault(number, Process())
+    scope = process.scope
+    anew = {parameter.name.lower() for parameter in block.code.parameters}
+    kept = {name: value for name, value in scope.variables.items() if not (name in anew or name.startswith("using:"))}
+    scope.variables = kept | apart(shell).variables
     bind_parameters(scope, block.code, list(given), {})
     frame = shell.call(block.code, scope, stage.out, node=node)
-    frame.process = shell.processes.setdefault(node, Process()) if "Session" in stage.given else Process()
+    frame.process = process
     frame.open.append(("remote", None, 0, 1, stage.action))
 
 

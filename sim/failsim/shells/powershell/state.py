@@ -43,7 +43,7 @@ class Left(Exception):  # noqa: N818 - no error: the script goes on elsewhere
 class Shell:
     """A script in progress. `result`: what it has written, where somebody collects it.
 
-    `processes`: its own under None, and those of its sessions by their nodes.
+    `processes`: its own under None, and those of its sessions by their ids.
     """
 
     __slots__ = (
@@ -70,7 +70,7 @@ class Shell:
         self.root = Scope(None)
         self.result: list[Any] | None = [] if collects else None
         self.code = code
-        self.processes: dict[str | None, Process] = {None: Process()}
+        self.processes: dict[int | None, Process] = {None: Process()}
         self.frames: list[Any] = [Run(code, self.root, self.result, None, self.processes[None])]
         self.over = End(0)
         self.root.variables["args"] = Array()

@@ -1,0 +1,44 @@
+"""A PSSession keeps what its blocks have set, for itself alone (about_PSSessions)."""
+
+import failsim
+import pytest
+
+from tests.scenario.test_tickets import CLUSTER
+
+SET = r"Set-ItemProperty HKLM:\SOFTWARE\Kestrel\License Seats"
+OPEN = "$s = New-PSSession LIC1; $t = New-PSSession LIC1\n"
+
+
+def rehearsed(text, **how):
+    return failsim.runbook("change.ps1", failsim.loads(CLUSTER), text=OPEN + text.replace("SET", SET), **how)
+
+
+@pytest.mark.parametrize(
+    ("text", "seats"),
+    [
+        ("icm -Session $s { $n = 7 }; icm -Session $s { SET (1 + $n) }", 8),
+        ("icm $s { $n = 7 }; icm $s { SET (1 + $n) }", 8),
+        ("icm -Session $s { $n = 7 }; icm -Session $t { SET (1 + $n) }", 1),
+        ("icm LIC1 { $n = 7 }; icm LIC1 { SET (1 + $n) }", 1),
+        ("icm $s { $env:N = 7 }; icm $t { $env:N = 2 }; icm $s { SET (1 + $env:N) }", 8),
+        ("icm $s { function seats { 9 } }; icm $s { SET (seats) }", 9),
+        ("foreach ($n in 3, 4) { icm $s { SET $using:n } }", 4),
+        ("icm $s { param($n) } -ArgumentList 3; icm $s { param($n = 5) SET $n }", 5),
+    ],
+)
+def test_what_a_block_finds(text, seats):
+    verdict = failsim.run(rehearsed(text))
+    assert not verdict.passed_over
+    assert verdict.to_json()["registry"]["LIC2"][r"HKLM\SOFTWARE\Kestrel\License"]["Seats"] == seats
+
+
+def test_each_schedule_has_the_variables_of_its_own_session():
+    text = """icm $s { $n = 0 }
+icm $s { Get-ClusterGroup; SET 1; $n++ }
+icm $s { if ($n -eq 1) { Stop-ClusterResource 'License Server' } }
+icm $s { SET 2 }
+Start-ClusterResource 'License Server'
+"""
+    checked = failsim.check(rehearsed(text, pace="0s-1min"))
+    assert checked.schedules > 1
+    assert checked.writes["line 5 on LIC1"].always == "lost"
