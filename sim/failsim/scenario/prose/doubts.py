@@ -24,11 +24,11 @@ from failsim.scenario.prose.places import OWNER, by_role, nodes_of
 from failsim.scenario.typed import REMARK
 from failsim.scenario.words import Names
 
-_MACHINE = r"(?:node|server|machine|host|member|box|side)"
+_MACHINE = r"(?:node|server|machine|host|member|box|side|half)"
 _ANOTHER = re.compile(
     rf"\b(?:passive|stand-?by|non-(?:active|own\w+)|(?:its|the)\s+(?:twin|peer|sibling|secondary|latter)|its\s+partner"
     rf"|(?:(?:an)?other|second(?:ary)?|2nd|idle|spare|inactive|partner|opposite|wrong|DR)\s+(?:cluster\s+)?(?:{_MACHINE}|one)"
-    rf"|{_MACHINE}\s+(?:two|2|B))\b",
+    rf"|{_MACHINE}\s+(?:two|2|B)|respectively|(?:except|but|bar)\s+the\s+(?:one|active|own\w+))\b",
     re.IGNORECASE,
 )
 """What a node is called that does not host the role."""
@@ -47,7 +47,7 @@ _ABOVE = re.compile(
 )
 """With these a line speaks of what stands above it, whatever follows."""
 
-_BEHIND = re.compile(r"\s(?:#|&\s*(?:rem\b|::))[^\"']*\Z", re.IGNORECASE)
+_BEHIND = re.compile(r"\s(?:#|&\s*(?:rem\b|::)).*", re.IGNORECASE)
 """A remark behind a command."""
 
 _EARLIER = re.compile(
@@ -71,6 +71,7 @@ _NUMBER = re.compile(r"\W*(?:(?:step|task|seq)\W*)?(\d{1,3})([a-z]?)\b(?![:.]\d)
 _INTERRUPTS = re.compile(r"\b(?:offlin|stop|drain|mov(?:e|ing)|fail\w*[\s-]*over|down\b)", re.IGNORECASE)
 _BACKWARDS = re.compile(
     r"\b(?:(?:newest|latest|most\s+recent)\s+(?:\w+\s+)?(?:first|(?:on|at the)\s+top)|bottom[\s-](?:up|to)"
+    r"|alphabetically|shuffled|last.but.one|penultimate|predecessors?|blocked\s+by|(?:waits\s+for|depends\s+on)(?=\s*\|)"
     r"|(?:reverse|wrong|alphabetical|out\s+of|particular|not\s+in)\s+(?:\w+\s+)?order)\b",
     re.IGNORECASE,
 )
