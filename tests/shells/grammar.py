@@ -93,5 +93,6 @@ class _Seen:
         return [kind, *([line] if kind in _LINED else []), *map(self, parts)]
 
     def _redirects(self, command: Any) -> bool:
-        """Whether this stands for a redirection into a file."""
-        return command[-3:-2] == (("const", command[1], "Out-File"),) and not self.text.startswith("Out-", command[1])
+        """Whether this stands for a redirection into a file, or `$null`."""
+        made = any(command[-3:-2] == (("const", command[1], name),) for name in ("Out-File", "Out-Null"))
+        return made and not self.text.startswith("Out-", command[1])

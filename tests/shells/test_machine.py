@@ -40,6 +40,8 @@ CLUSTER = {
 class Patient:
     """Takes the resource offline, waits until it is, writes what it has counted, and brings it online."""
 
+    disks = None
+
     def __init__(self, line: int = 0, looks: int = 0) -> None:
         self.line, self.looks = line, looks
 
@@ -114,6 +116,8 @@ def test_who_loses_power_in_mid_script_types_no_more(scenario):
 
 class Passer:
     """Passes one line over, and ends."""
+
+    disks = None
 
     def __init__(self, begun: bool = False) -> None:
         self.begun = begun

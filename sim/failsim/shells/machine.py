@@ -35,11 +35,14 @@ class Enter(Struct, frozen=True):
     """Run this command, as if it were typed; answered when it has returned.
 
     `label`: the name of its writes: `line 7`, `line 7 on NODE2`. `node` None: where the script runs.
+    `job`: the number of what types it beside the script, or 0; `awaited`: the jobs that are known to have ended.
     """
 
     command: Command
     label: str
     node: str | None = None
+    job: int = 0
+    awaited: tuple[int, ...] = ()
 
 
 class Look(Struct, frozen=True):

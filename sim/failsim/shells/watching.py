@@ -1,7 +1,8 @@
-"""A whole script that changes nothing, though it has what would: that is said at its end.
+"""What only a whole script shows: that it changes nothing though it has what would, and that it races with its jobs.
 
 Whoever tries out a change wants to see it happen. Where what the script asks before leads past it, all is well with
-what did not happen, and that would read as if the change were safe.
+what did not happen, and that would read as if the change were safe. And a job runs here before the script goes on,
+which is only one of the orders that there are until the script has waited for it.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ import re
 from importlib import import_module
 
 from failsim.history.events import CHANGED_NOTHING
+from failsim.scenario.command import RegistryRequest, SetValue
 from failsim.shells.harmless import only_reads
 from failsim.shells.machine import Answer, Ask, End, Enter, Machine, PassOver, Say
 from failsim.shells.starting import SHELLS, start
@@ -22,9 +24,12 @@ _OF_STATES = re.compile(
 
 
 class Watched:
-    """A script with what is said of it at its end. `idle`: it has changed nothing, and nothing was passed over."""
+    """A script with what is said of it at its end. `idle`: it has changed nothing, and nothing was passed over.
 
-    __slots__ = ("disks", "idle", "left", "machine")
+    `beside`: the changes of jobs that nobody has waited for; `held`: what is asked once a race has been told.
+    """
+
+    __slots__ = ("beside", "disks", "held", "idle", "left", "machine")
 
     def __init__(self, machine: Machine, left: tuple[int, str] | None) -> None:
         """`left`: the first line that would change a registry, and what stands there."""
@@ -32,6 +37,8 @@ class Watched:
         self.disks = machine.disks
         self.left = left
         self.idle = left is not None
+        self.beside: tuple[Enter, ...] = ()
+        self.held: Enter | None = None
 
     @property
     def reached(self) -> int:
@@ -40,6 +47,9 @@ class Watched:
 
     def resume(self, answer: Answer | None) -> Ask:
         """Go on until it asks for something."""
+        held, self.held = self.held, None
+        if held is not None:
+            return held
         self.machine.disks = self.disks
         asked = self.machine.resume(answer)
         self.disks = self.machine.disks
@@ -49,7 +59,18 @@ class Watched:
         if isinstance(asked, End) and self.idle and self.left is not None and not asked.why:
             line, text = self.left
             return End(asked.status, f"{CHANGED_NOTHING}: line {line} did not run: {text}")
-        return asked
+        return self._raced(asked) if isinstance(asked, Enter) and not only_reads(asked.command) else asked
+
+    def _raced(self, asked: Enter) -> Ask:
+        """A change, or before it that a job may not have made its own by then."""
+        beside = tuple(each for each in self.beside if each.job not in asked.awaited)
+        other = next((each for each in beside if each.job != asked.job and _order_matters(each, asked)), None)
+        if other is None:
+            self.beside = (*beside, asked) if asked.job and asked not in beside else beside
+            return asked
+        self.beside, self.held = (), asked
+        why = f"whether it comes before or after {other.label} is not known, as nothing waits for that"
+        return PassOver(self.reached, asked.command.text, f"{why}; 'Wait-Job', '-Wait' or 'start /wait' would")
 
     def follow(self, before: Machine) -> None:
         """Begin where another one has ended."""
@@ -58,12 +79,21 @@ class Watched:
     def copy(self) -> Watched:
         """The same at the same point."""
         other = Watched(self.machine.copy(), self.left)
-        other.disks, other.idle = self.disks, self.idle
+        other.disks, other.idle, other.beside, other.held = self.disks, self.idle, self.beside, self.held
         return other
 
     def key(self) -> object:
         """All that its future depends on."""
-        return self.idle, self.machine.key()
+        return self.idle, self.beside, self.held, self.machine.key()
+
+
+def _order_matters(one: Enter, other: Enter) -> bool:
+    """It does, unless they edit different registries or set different values."""
+    first, second = one.command.request, other.command.request
+    if isinstance(first, SetValue) and isinstance(second, SetValue):
+        return first.name.lower() == second.name.lower() and first.value != second.value
+    apart = None not in (one.node, other.node) and one.node != other.node
+    return not (apart and isinstance(first, RegistryRequest) and isinstance(second, RegistryRequest))
 
 
 def watched(shell: str, text: str, surroundings: Surroundings) -> Machine:
@@ -71,6 +101,6 @@ def watched(shell: str, text: str, surroundings: Surroundings) -> Machine:
     machine = start(shell, text, surroundings)
     changes = getattr(import_module(SHELLS[shell]), "changes", None)
     if changes is None:
-        return machine  # prose is typed line by line, and it is said of each what becomes of it
+        return Watched(machine, None)  # prose is typed line by line, and it is said of each what becomes of it
     found = (each for each in changes(text, surroundings) if _OF_STATES.match(each[1]) is None)
     return Watched(machine, next(found, None))

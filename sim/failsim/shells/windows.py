@@ -67,6 +67,9 @@ def has_users_key(path: str) -> bool | None:
     return _OF_USERS.fullmatch(path.rstrip("\\")) is not None or None
 
 
+BITS_32 = "a 32-bit shell has SOFTWARE\\WOW6432Node for SOFTWARE, which is not followed; 'reg ... /reg:32' is"
+
+
 def not_listed(key: KeyPath, name: str = "") -> str:
     """What depends on a key, or on a value in it, ends in this."""
     return f"depends on {f'{name} in ' if name else ''}{as_typed(key)}, which the scenario does not list"

@@ -44,7 +44,7 @@ def whole(text: str) -> int | None:
     sign = -1 if plain.startswith("-") else 1
     plain = plain.lstrip("+-")
     try:
-        if re.fullmatch("0[0-7]+", plain):
+        if re.fullmatch("0[0-9]+", plain):
             return sign * int(plain, 8)
         return sign * int(plain, 16 if plain.lower().startswith("0x") else 10) if plain.isascii() else None
     except ValueError:

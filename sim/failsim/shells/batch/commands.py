@@ -131,6 +131,8 @@ def _setlocal(shell: Shell, rest: str, _: int) -> Ask | None:
     shell.locals = (*shell.locals, (shell.variables, shell.delayed))
     if "delayedexpansion" in rest.lower():
         shell.delayed = "enabledelayedexpansion" in rest.lower()
+    if rest.strip():
+        shell.status = 0
     return None
 
 

@@ -215,6 +215,9 @@ class _Reader:
             self.at = found.end() - 1
             redirects.append(self.redirect(found[0][:-1], inside))
             self.skip(" \t")
+        rest = self.text[self.at :].partition("\n")[0].strip(BLANK)
+        if rest[:1] not in "&|)" and self.word() not in ("else", "rem"):
+            raise UnexpectedError(f"a parenthesis closes the block of line {begun} before '{rest}'; ^) would not")
         return Block(tuple(commands), tuple(redirects))
 
     def plain(self, inside: bool) -> Node:

@@ -44,7 +44,7 @@ from failsim.shells.copying import TOOLS, carried
 from failsim.shells.harmless import ASKING, asks_for_more, only_reads
 from failsim.shells.harmless import PROGRAMS as HARMLESS
 from failsim.shells.machine import Ask, Look, PassOver, Pause
-from failsim.shells.windows import has_users_key
+from failsim.shells.windows import BITS_32, has_users_key
 from msgspec.structs import replace
 
 SECOND = 1_000_000
@@ -58,6 +58,11 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
     except CommandError as error:
         return shell.pass_over(line, text, error.problem, 1)
     tool = tool_of(words[0]).removesuffix(".com")
+    path = marks.plain(shell.look("path") or "")
+    if tool in PROGRAMS and "\\" not in words[0].text and "system32" not in path.lower():
+        return shell.pass_over(line, text, f"it is not found, as PATH is '{path}'; give that variable another name", 1)
+    if tool in ("cmd", "powershell") and "\\syswow64\\" in words[0].text.lower():
+        return shell.pass_over(line, text, BITS_32)
     if tool in PROGRAMS:
         return _known(shell, text, words, line)
     if tool in STARTERS:
@@ -209,12 +214,13 @@ def _cmd(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
 
 
 def _start(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
-    """`start ["title"] [/wait] ... COMMAND`: it runs, and what follows does not matter to it here."""
-    at = 0
-    if words and text[words[0].offset] == '"':
-        at = 1
-    while at < len(words) and words[at].text.startswith("/"):
-        at += 2 if words[at].text.lower() in ("/node", "/affinity") else 1
+    """`start ["title"] [/wait] ... COMMAND`: the first word in quotes is the title, also behind a switch."""
+    at, titled = 0, False
+    while at < len(words) and (words[at].text.startswith("/") or (not titled and text[words[at].offset] == '"')):
+        titled = titled or text[words[at].offset] == '"'
+        at += 2 if words[at].text.lower() in ("/node", "/affinity", "/d") else 1
+    if not any(word.text.lower() in ("/wait", "/w") for word in words[:at]):
+        shell.beside(line)
     shell.start(_rest(text, words, at), line)
     return None
 
@@ -235,6 +241,8 @@ def _psexec(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None
         elif word.lower().replace("/", "-") in _WITH_VALUE:
             at += 1
         at += 1
+    if any(word.text.lower() in ("-d", "/d") for word in words[:at]):
+        shell.beside(line)
     return _elsewhere(shell, _rest(text, words, at), nodes or [shell.node], line, text)
 
 
@@ -348,6 +356,7 @@ def _wmic(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     there = re.search(r"process\s+call\s+create\s+(.*)", text, re.IGNORECASE)
     service = re.search(r"name\s*=\s*[\"']*([^\"')]+).*call\s+(start|stop)service", text, re.IGNORECASE)
     if there is not None:
+        shell.beside(line)
         return _elsewhere(shell, there[1].strip("\"' "), [node[1] if node else shell.node], line, text)
     if service is not None:
         machine = f"\\\\{node[1]} " if node else ""

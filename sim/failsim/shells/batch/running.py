@@ -51,6 +51,8 @@ class Batch(Shell):
         asked = self._resume(answer)
         if isinstance(asked, Enter):
             self.untold = None
+            job = next((task.job for task in self.stack if isinstance(task, Apart) and task.job), 0)
+            asked = replace(asked, job=job or asked.job)
         elif isinstance(asked, End) and self.untold is not None:
             told, self.untold, self.waiting = self.untold, None, (asked,)
             return told
@@ -115,8 +117,8 @@ class Batch(Shell):
                 self.stack += [Each(loop, rounds[1:], letters), Run(loop.body, joined_letters(letters, rounds[0]))]
             case Count():
                 self._count(task)
-            case Lines(loop=loop, letters=letters, before=before):
-                text = self.take_text()
+            case Lines(loop=loop, letters=letters, before=before, status=status):
+                text, self.status = self.take_text(), status
                 self.put_back(before)
                 loops.over_text(self, loop, text, letters)
             case Told():

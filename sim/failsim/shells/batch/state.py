@@ -80,7 +80,7 @@ class Piped(Struct, frozen=True):
 
 
 class Apart(Struct, frozen=True):
-    """The state of the shell that started another one, which has ended."""
+    """The state of the shell that started another one, which has ended. `job`: nobody waits for that one."""
 
     variables: Any
     locals: Any
@@ -88,6 +88,7 @@ class Apart(Struct, frozen=True):
     node: str
     answered: bool
     folders: tuple[str, ...]
+    job: int = 0
 
 
 class Each(Struct, frozen=True):
@@ -109,11 +110,12 @@ class Count(Struct, frozen=True):
 
 
 class Lines(Struct, frozen=True):
-    """`for /f` goes over what its command has said."""
+    """`for /f` goes over what its command has said; the error level stays `status`."""
 
     loop: For
     letters: Letters
     before: Restore
+    status: int
 
 
 class Told(Struct, frozen=True):
@@ -381,6 +383,10 @@ class Shell:
         if answered is not None:
             self.answered = answered
 
+    def beside(self, line: int) -> None:
+        """Nobody waits for what is started next. Its number is none that a job of PowerShell has."""
+        self.stack.append(replace(self.apart(), job=-line))
+
     def run_inside(self, other: Any, text: str, line: int) -> None:
         """Another shell, whose `script` stands in that module, runs a text before this one goes on."""
         self.inner = other.script(text, replace(self.surroundings, node=self.node), collects=self.out != CONSOLE)
@@ -429,7 +435,7 @@ class Shell:
 
     def collect(self, loop: For, letters: Letters, text: str) -> None:
         """Run the command of `for /f`, and go over what it says."""
-        self.stack.append(Lines(loop, letters, Restore(self.out, self.errors, self.read)))
+        self.stack.append(Lines(loop, letters, Restore(self.out, self.errors, self.read), self.status))
         self.texts += ("",)
         self.out = f"text {len(self.texts) - 1}"
         self.start(text, loop.line)

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.powershell import values
-from failsim.shells.powershell.values import Array, Assumed, Table, Thing, Unknown
+from failsim.shells.powershell.values import Assumed, Table, Thing, Unknown
 from failsim.shells.windows import ENVIRONMENT, FOLDER, OTHERWISE, otherwise
 
 _VERSION = "5.1"
@@ -45,13 +45,23 @@ def _not_known(name: str) -> Callable[[Any], Any]:
     return lambda _: Unknown(f"depends on ${name}, which is not known here")
 
 
+READ_ONLY = ("true", "false", "?", "home", "pid", "host", "error", "pshome", "psversiontable", "executioncontext")
+
+
+def is_the_shells(name: str) -> bool:
+    """Whether a variable, in small letters, is one that a script need not set, or names where it is."""
+    return name in AUTOMATIC or name in ("null", "_", "input", "args") or name.endswith("preference") or ":" in name
+
+
 AUTOMATIC: dict[str, Callable[[Any], Any]] = {
     "true": lambda _: True,
     "false": lambda _: False,
     "?": lambda shell: shell.well,
     "lastexitcode": lambda shell: shell.status,
     "lastexitcode_or_0": lambda shell: 0,
-    "error": lambda shell: Array(shell.errors),
+    "error": lambda shell: shell.errors,
+    "psitem": lambda shell: shell.variable("_"),
+    "psdefaultparametervalues": lambda shell: shell.process.defaults,
     "psscriptroot": lambda _: FOLDER,
     "pscommandpath": lambda _: f"{FOLDER}\\change.ps1",
     "pwd": lambda shell: shell.process.location[-1],

@@ -6,12 +6,13 @@ Sources:  about_Parameters, about_CommonParameters, about_Splatting, about_Funct
 from __future__ import annotations
 
 from collections.abc import Iterator
+from fnmatch import fnmatchcase
 from typing import Any
 
 from failsim.scenario.cmdlets import Cmdlet, cmdlet
 from failsim.shells.powershell.frames import Invocation
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import Block, Switch, Table, Trouble, text_of, truth
+from failsim.shells.powershell.values import Block, Dashed, Switch, Table, Trouble, text_of, truth
 
 __all__ = ["BINDING", "Cmdlet", "arguments", "bind", "cmdlet"]
 
@@ -40,7 +41,8 @@ def arguments(shell: Shell, call: Invocation) -> Iterator[Argument]:
         if isinstance(spread, Table):
             yield from (("named", text_of(key), each, None) for key, each in spread.pairs())
         elif isinstance(spread, list):
-            yield from (("value", "", each, None) for each in spread)
+            for each in spread:
+                yield ("parameter", each.strip("-:"), None, None) if type(each) is Dashed else ("value", "", each, None)
         elif spread is not None:
             yield "value", "", spread, None
 
@@ -80,9 +82,21 @@ def bind(shell: Shell, call: Invocation, wanted: Cmdlet) -> dict[str, Any]:
         name = "ScriptBlock" if isinstance(value, Block) and "ScriptBlock" in free else free[0]
         free.remove(name)
         _put(given, name, value, written, wanted)
+    for name, value in defaults(shell, wanted.name):
+        known = (*wanted.values, *wanted.switches, *COMMON.values(), *COMMON_SWITCHES.values())
+        given = {each: value for each in known if each.lower() == name} | given
     if "WhatIf" not in given and truth(shell.variable("whatifpreference")):
         given["WhatIf"] = True
     return given
+
+
+def defaults(shell: Shell, command: str) -> Iterator[tuple[str, Any]]:
+    """What `$PSDefaultParameterValues` has for a command, by the parameters' names in small letters."""
+    table = shell.variable("psdefaultparametervalues")
+    for key, value in table.pairs() if isinstance(table, Table) and not table.get("Disabled") else ():
+        pattern, _, name = text_of(key).lower().partition(":")
+        if fnmatchcase(command.lower(), pattern):
+            yield name, value
 
 
 def _put(given: dict[str, Any], name: str, value: Any, written: str | None, wanted: Cmdlet) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 
 from failsim.shells.powershell import dates, operators, values
 from failsim.shells.powershell.formatting import number
-from failsim.shells.powershell.members import MORE, not_known
+from failsim.shells.powershell.members import MORE, WRITABLE, not_known
 from failsim.shells.powershell.values import (
     NOTHING,
     Array,
@@ -308,12 +308,14 @@ _THING: dict[str, Callable[..., Any]] = {
     "getvaluekind": _kind_of,
     "getvaluenames": _names_of,
     "getsubkeynames": lambda key: keys if type(keys := key.get("*keys")) is Unknown else Array(keys or (), "string"),
-    "close": lambda _: NOTHING,
-    "dispose": lambda _: NOTHING,
+    **dict.fromkeys(("close", "dispose"), lambda key: key.put(WRITABLE, False) or NOTHING),
+    "flush": lambda _: NOTHING,
     "refresh": lambda _: NOTHING,
 }
 
 
+ACTS = ("stop", "start", "kill", "delete", "remove", "set", "create", "change", "invoke", "terminate", "put", "run")
+"""How methods begin that do something."""
 MUTATING = frozenset([*_GROWING, "append"]) - {"toarray"}
 """Methods that change the object that they are called on."""
 PURE = frozenset([*_TEXT, *_ARRAY, *_DATE, *_THING, *_TABLE, "gettype", "equals", "compareto", "where"]) - MUTATING

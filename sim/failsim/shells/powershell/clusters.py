@@ -489,15 +489,6 @@ def set_property(shell: Shell, of: Thing, name: str, value: Any, text: str) -> N
     )
 
 
-def changes(of: Thing, _: str) -> bool:
-    """No method of theirs is known to change anything."""
-    return False
-
-
-def method(shell: Shell, frame: Run, of: Thing, name: str, given: list[Any], text: str) -> None:
-    raise AssertionError(f"{of.kind} has no method {name}")
-
-
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     **{each_cmdlet.name: take for each_cmdlet in CMDLETS},
     **dict.fromkeys(("Stop-Cluster", "Start-Cluster"), _cluster),

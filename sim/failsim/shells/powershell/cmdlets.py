@@ -17,6 +17,7 @@ from failsim.shells.powershell import (
     dotnet,
     evaluated,
     files,
+    jobs,
     methods,
     objects,
     paths,
@@ -24,7 +25,9 @@ from failsim.shells.powershell import (
     provider,
     remote,
     saying,
+    showing,
     texts,
+    validating,
     variables,
 )
 from failsim.shells.powershell.binding import Cmdlet
@@ -42,7 +45,7 @@ QUIET = (
     *("Update-Help", "New-EventLog", "Add-PSSnapin", "Add-Type", "Unblock-File"),
     "Remove-Job",
 )
-"""What shows, prints, logs or keeps files: it changes no registry and no cluster, and hands nothing on."""
+"""What shows, prints, logs or keeps files: it changes no registry and no cluster."""
 
 LOOKING = (
     *("ConvertTo-Csv", "ConvertTo-Html", "ConvertTo-SecureString", "Get-Credential", "Get-Host"),
@@ -51,7 +54,7 @@ LOOKING = (
     *("Get-History", "Get-Content", "Get-Acl", "Get-FileHash", "Get-Hotfix", "Get-ComputerInfo", "Get-Culture"),
     *("Get-PSDrive", "Get-PSProvider", "Test-Cluster", "Get-ClusterLog", "Get-ClusterNetwork"),
     *("Get-ClusterNetworkInterface", "Get-ClusterAccess", "Get-ClusterSharedVolume", "Get-ClusterResourceType"),
-    *("Get-ClusterAvailableDisk", "Get-Unique", "Get-Job"),
+    *("Get-ClusterAvailableDisk", "Get-Unique"),
 )
 """What finds something that is not simulated."""
 
@@ -67,6 +70,7 @@ CMDLETS: dict[str, Cmdlet] = {
         *variables.CMDLETS,
         *remote.CMDLETS,
         *evaluated.CMDLETS,
+        *jobs.CMDLETS,
         *programs.CMDLETS,
         *files.CMDLETS,
         *texts.CMDLETS,
@@ -93,7 +97,8 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     **dict.fromkeys(QUIET, _swallow),
     **dict.fromkeys(LOOKING, _look_up),
     "Get-Content": programs.content,
-    "Out-String": programs.out_string,
+    **showing.TAKE,
+    **jobs.TAKE,
     **objects.TAKE,
     **saying.TAKE,
     **variables.TAKE,
@@ -106,9 +111,12 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     **paths.TAKE,
     **clusters.TAKE,
 }
-FINISH = {**objects.FINISH, **files.FINISH, **texts.FINISH}
+FINISH = {**objects.FINISH, **files.FINISH, **texts.FINISH, **showing.FINISH}
 THEN: dict[str, Callable[..., None]] = {
     "nothing": lambda _: None,
+    "job": lambda _, _number: None,
+    "status": lambda shell, status: setattr(shell, "status", status),
+    "throw": lambda shell, record: shell.leave(("error", record, True)),
     "fail": lambda shell, *trouble: shell.leave(("error", shell.record(Trouble(*trouble)), False)),
     "write": lambda shell, items, out: shell.write(items, out),
     **objects.THEN,
@@ -119,5 +127,6 @@ THEN: dict[str, Callable[..., None]] = {
     **clusters.THEN,
     **programs.THEN,
     **remote.THEN,
+    **validating.THEN,
 }
 """What is done when the frames above are over, or the world has answered."""

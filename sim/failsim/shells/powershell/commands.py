@@ -5,19 +5,23 @@ Sources:  about_Pipelines, about_Functions, about_Functions_Advanced, about_Scop
 
 from __future__ import annotations
 
+from itertools import pairwise
 from typing import Any
 
 from failsim.scenario.cmdlets import ALIASES
 from failsim.shells.powershell import doubt, evaluated, files, programs
-from failsim.shells.powershell.binding import BINDING, arguments, bind
+from failsim.shells.powershell.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, bind
 from failsim.shells.powershell.cmdlets import BEGIN, CMDLETS, FINISH, LOOKING, OWN_BINDING, QUIET, TAKE, THEN
 from failsim.shells.powershell.frames import Scope, Stage, Then
 from failsim.shells.powershell.parameters import bind_parameters, converted
 from failsim.shells.powershell.state import Shell
+from failsim.shells.powershell.validating import validate
 from failsim.shells.powershell.values import (
     NOTHING,
     Array,
     Block,
+    Dashed,
+    Growing,
     Switch,
     Table,
     Thing,
@@ -25,7 +29,6 @@ from failsim.shells.powershell.values import (
     Unclear,
     Unknown,
     text_of,
-    truth,
 )
 
 # --- what a pipeline does with its commands -----------------------------------------------------------------
@@ -35,6 +38,7 @@ def begin(shell: Shell, stage: Stage, piped: bool) -> None:
     """Find out what a command is, and give it its arguments. Raises Trouble."""
     name = stage.call.name
     stage.kept = []
+    _set_variables(shell, stage)
     if isinstance(name, Block):
         _begin_function(shell, stage, name.code, piped)
         return
@@ -63,6 +67,21 @@ def begin(shell: Shell, stage: Stage, piped: bool) -> None:
     stage.action = "" if action is None else text_of(action).lower()
     if wanted.name in BEGIN:
         BEGIN[wanted.name](shell, stage)
+
+
+def _set_variables(shell: Shell, stage: Stage) -> None:
+    """`-ErrorVariable e` collects the errors of a command that is modelled; what its like hold is not known."""
+    for (kind, name, value, _), behind in pairwise([*arguments(shell, stage.call), ("", "", None, None)]):
+        common = COMMON.get(name.lower(), "")
+        variable = value if kind == "named" else behind[2]
+        if common.endswith("Variable") and isinstance(variable, str):
+            held: Any = Unknown(f"depends on -{common}, which is not followed here")
+            known = CMDLETS.get(ALIASES.get(called := text_of(stage.call.name).lower(), called).lower())
+            modelled = shell.run_frame().scope.function(called) if known is None else known.name not in LOOKING
+            if common == "ErrorVariable" and modelled:
+                before = shell.variable(variable[1:]) if variable.startswith("+") else None
+                held = stage.errors = Growing(before if isinstance(before, list) else ())
+            shell.assign(variable.lstrip("+"), held)
 
 
 def take(shell: Shell, stage: Stage, item: Any) -> None:
@@ -142,8 +161,10 @@ def _begin_function(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
     same = stage.call.operator == "."
     scope = stage.scope = outer if same else Scope(outer)
     loose, named = _given_to(shell, stage, code)
+    bound = []
     if not same or code.parameters:
-        bind_parameters(scope, code, loose, named)
+        bound = bind_parameters(scope, code, loose, named)
+        scope.variables |= {name: named[name] for name in _PREFERENCES.values() if name in named}
         mandatory = [
             parameter.name
             for parameter in code.parameters
@@ -154,7 +175,7 @@ def _begin_function(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
         if mandatory:
             text = f"Cannot process command because of one or more missing mandatory parameters: {' '.join(mandatory)}."
             raise Trouble("MissingMandatoryParameter", text, BINDING)
-        scope.variables["psboundparameters"] = Table((name, value) for name, value in named.items())
+        scope.variables["psboundparameters"] = Table((each.name, scope.variables[each.name.lower()]) for each in bound)
     if piped:
         stage.kept.append([])
     if "process" in code.named or "begin" in code.named:
@@ -162,6 +183,12 @@ def _begin_function(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
         if "begin" in code.named:
             shell.call(code.named["begin"], scope, stage.out)
         shell.call(code, scope, stage.out)
+    for parameter in bound:
+        validate(shell, parameter, scope.variables[parameter.name.lower()], stage.call.line)
+
+
+_PREFERENCES = {"ErrorAction": "erroractionpreference", "WhatIf": "whatifpreference"}
+"""The variables that common parameters set within a function."""
 
 
 def _given_to(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[str, Any]]:
@@ -176,26 +203,16 @@ def _given_to(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[st
             continue
         parameter = _parameter_of(code, name)
         if parameter is None:
-            if code.bound and name.lower() in (
-                "erroraction",
-                "ea",
-                "verbose",
-                "debug",
-                "whatif",
-                "confirm",
-                "warningaction",
-            ):
-                if kind == "parameter" and name.lower() in ("erroraction", "ea", "warningaction") and rest:
-                    value = rest.pop(0)[2]
-                if name.lower() in ("erroraction", "ea"):
-                    named["erroractionpreference"] = value
-                if name.lower() == "whatif":
-                    named["whatifpreference"] = kind == "parameter" or truth(value)
+            common = (COMMON | COMMON_SWITCHES).get(name.lower())
+            if code.bound and common is not None:
+                if kind == "parameter":
+                    value = rest.pop(0)[2] if name.lower() in COMMON and rest else True
+                named[_PREFERENCES.get(common, common)] = value
                 continue
             if code.bound:
                 text = f"A parameter cannot be found that matches parameter name '{name}'."
                 raise Trouble("NamedParameterNotFound", text, BINDING)
-            loose += [f"-{name}"] if kind == "parameter" else [f"-{name}:", value]
+            loose += [Dashed(f"-{name}")] if kind == "parameter" else [Dashed(f"-{name}:"), value]
             continue
         switch = parameter.kind.lower() in ("switch", "switchparameter")
         if kind == "parameter" and switch:
@@ -211,7 +228,7 @@ def _given_to(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[st
 
 def _parameter_of(code: Any, name: str) -> Any:
     low = name.lower()
-    exact = [each for each in code.parameters if each.name.lower() == low]
+    exact = [each for each in code.parameters if low in (each.name.lower(), *each.aliases)]
     begun = exact or [each for each in code.parameters if each.name.lower().startswith(low)]
     return begun[0] if len(begun) == 1 else None
 

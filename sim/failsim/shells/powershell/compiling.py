@@ -6,6 +6,7 @@ somewhere (an error, `break`, `return`) finds its way by the blocks that are ope
 
 from __future__ import annotations
 
+import re
 from bisect import bisect
 from collections.abc import Sequence
 from hashlib import sha256
@@ -21,12 +22,16 @@ Step = tuple[Any, ...]
 class Parameter:
     """A parameter of a function: its type as written, and what its attributes say."""
 
-    __slots__ = ("kind", "mandatory", "name", "piped", "piped_by_name", "position")
+    __slots__ = ("aliases", "attributes", "kind", "mandatory", "name", "piped", "piped_by_name", "position")
 
-    def __init__(self, name: str, kind: str, said: str) -> None:
+    def __init__(self, name: str, kind: str, attributes: Sequence[str]) -> None:
         self.name = name
         self.kind = kind
-        plain = said.replace(" ", "")
+        self.attributes = tuple(attributes)
+        plain = "".join("".join(attributes).lower().split())
+        self.aliases = tuple(re.findall(r"\w+", " ".join(re.findall(r"\[alias\(([^)]*)", plain))))
+        place = re.search(r"[(,]position=(\d+)", plain)
+        self.position = None if place is None else int(place[1])
         self.mandatory = "mandatory" in plain and "mandatory=$false" not in plain
         self.piped = "valuefrompipeline" in plain.replace("valuefrompipelinebypropertyname", "")
         self.piped_by_name = "valuefrompipelinebypropertyname" in plain
@@ -90,18 +95,17 @@ class Compiler:
         """The code of a script or a block."""
         _, _, params, named, body, bound = node
         code = self._new([*body, *(each for statements in named.values() for each in statements)])
-        code.bound = bound or any("parameter" in param[5] for param in params)
+        code.bound = bound or any("parameter" in "".join(param[5]).lower() for param in params)
         code.parameters = tuple(Parameter(name, kind, said) for _, _, name, kind, _, said in params)
         part = Part(self, code)
         for parameter, (_, at, _, _, default, _) in zip(code.parameters, params, strict=True):
             if parameter.mandatory:
                 part.step(at, "ask for", parameter.name)
-            if default is not None:
-                over = part.later()
-                part.step(at, "unless given", parameter.name, over)
-                part.value(default)
-                part.step(at, "default", parameter)
-                part.here(over)
+            over = part.later()
+            part.step(at, "unless given", parameter.name, over)
+            part.value(default or ("const", at, None))
+            part.step(at, "default", parameter)
+            part.here(over)
         for name, statements in named.items():
             inner = self._new(statements)
             section = Part(self, inner)
@@ -233,7 +237,10 @@ class Part:
             self.here(over)
             return
         if operator:
-            self.value(target)
+            if target[0] == "var":
+                self.step(at, "get own", target[2])
+            else:
+                self.value(target)
             self._result(what)
             self.step(at, "binary", operator)
         else:
@@ -519,6 +526,9 @@ class Part:
         self.here(end)
 
     def _cast(self, at: int, name: str, what: Node) -> None:
+        if name.lower() == "ref" and what[0] == "var":
+            self.step(at, "reference", what[2])
+            return
         if name.lower() == "ordered" and what[0] == "table":
             self.value(what)
             self.step(at, "cast", "ordered")

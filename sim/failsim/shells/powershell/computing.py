@@ -10,12 +10,24 @@ from typing import Any
 
 from failsim.shells.machine import Clock
 from failsim.shells.powershell import clusters, members, methods, operators, process, statics, values
+from failsim.shells.powershell.automatic import is_the_shells
 from failsim.shells.powershell.compiling import Code
 from failsim.shells.powershell.frames import Run, Then
 from failsim.shells.powershell.operators import TooMuch
 from failsim.shells.powershell.parameters import converted
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import NOTHING, Array, Assumed, Block, Kind, Table, Trouble, Unclear, Unknown
+from failsim.shells.powershell.values import (
+    NOTHING,
+    Array,
+    Assumed,
+    Block,
+    Kind,
+    Table,
+    Thing,
+    Trouble,
+    Unclear,
+    Unknown,
+)
 
 
 def _push(_: Shell, frame: Run, value: Any) -> None:
@@ -35,7 +47,24 @@ def plain(value: Any) -> Any:
 
 
 def _get(shell: Shell, frame: Run, name: str) -> None:
-    frame.values.append(shell.variable(name, frame.scope))
+    value, low = shell.variable(name, frame.scope), name.lower()
+    if value is None and shell.strict and frame.scope.holder(low) is None and not is_the_shells(low):
+        raise Trouble("VariableIsUndefined", f"The variable '${name}' cannot be retrieved because it has not been set.")
+    frame.values.append(value)
+
+
+def _get_own(shell: Shell, frame: Run, name: str) -> None:
+    """`$n += 1` in a function begins with nothing, whatever its caller has; not so in a block within it (recorded)."""
+    first = next(each for each in shell.frames if type(each) is Run and each.scope is frame.scope)
+    if first is frame and frame.scope.outer is not None and not is_the_shells(name.lower()):
+        frame.values.append(frame.scope.variables.get(name.lower()))
+    else:
+        _get(shell, frame, name)
+
+
+def _reference(_: Shell, frame: Run, name: str) -> None:
+    low = name.lower().rpartition(":")[2]
+    frame.values.append(values.Reference((frame.scope.holder(low) or frame.scope).variables, low))
 
 
 def _set(shell: Shell, frame: Run, name: str, kind: str | None) -> None:
@@ -182,7 +211,10 @@ def _member(shell: Shell, frame: Run, static: bool) -> None:
         frame.values.append(process.get(shell, of, name) if process.knows(of) else statics.static(of, name))
         return
     if not clusters.ask_for(shell, frame, of, name):
-        frame.values.append(members.get(of, name))
+        value = members.get(of, name)
+        if value is None and shell.strict > 1 and (of is None or (isinstance(of, Thing | Table) and not of.has(name))):
+            raise Trouble("PropertyNotFoundStrict", f"The property '{name}' cannot be found on this object.")
+        frame.values.append(value)
 
 
 def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> None:
@@ -202,7 +234,7 @@ STEPS: dict[str, Callable[..., None]] = {
     "set index": _set_index, "take apart": _take_apart, "text": _text, "array": _array, "table": _table,
     "unary": _unary, "binary": _binary, "cast": _cast, "truth": _truth, "short": _short, "both": _both,
     "choose": _choose, "unless null": _unless_null, "block": _block, "member": _member, "method": _method,
-    "index": _index,
+    "index": _index, "get own": _get_own, "reference": _reference,
 }  # fmt: skip
 """What each of them does."""
 

@@ -19,7 +19,7 @@ from failsim.scenario.command import (
     SetValue,
 )
 from failsim.shells.machine import NOT_THERE
-from failsim.shells.powershell import members
+from failsim.shells.powershell import calls, members
 from failsim.shells.powershell.asking import enter, look
 from failsim.shells.powershell.data import KINDS, by_itself, data, in_kind, key_thing
 from failsim.shells.powershell.frames import Run, Stage
@@ -100,9 +100,13 @@ def opened(shell: Shell, name: str, given: list[Any]) -> Thing:
     return members.base_key(node, WOW if "registry32" in words else NATIVE)
 
 
-def changes(of: Thing, method: str) -> bool:
-    """Whether a method of a key changes it."""
+_READS = ("getvalue", "getvaluekind", "getvaluenames", "getsubkeynames")
+
+
+def asks(of: Thing, method: str) -> bool:
+    """Whether a method of a key needs the registry."""
     return of.kind == members.KEY and method in (
+        *_READS,
         "setvalue",
         "deletevalue",
         "createsubkey",
@@ -117,13 +121,20 @@ def key_call(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any],
     key, node = below(text_of(of.get("Name")).partition("\\")[2]), of.get(members.NODE)
     name = text_of(given[0]) if given else ""
     under = physical(KeyPath((*key.names, *below(name).names)), of.get(members.VIEW) or NATIVE)
-    if method == "opensubkey":
+    if method in _READS:
         frame.values.append(None)
-        look(shell, QueryKey(target(under, node), listing=Listing.VALUES), "opened", [frame, under, node])
+        look(shell, QueryKey(target(key, node), listing=Listing.VALUES), "read anew", [frame, of, method, given])
         return
+    if method == "opensubkey":
+        writable = len(given) > 1 and text_of(given[1]).lower() in ("true", "1", "2", "readwritesubtree")
+        frame.values.append(None)
+        look(shell, QueryKey(target(under, node), listing=Listing.VALUES), "opened", [frame, under, node, writable])
+        return
+    if not of.get(members.WRITABLE):
+        raise Trouble("KeyNotWritable", "Cannot write to the registry key.", "System.UnauthorizedAccessException")
     frame.values.append(NOTHING)
     if method == "createsubkey":  # which hands the key on
-        look(shell, QueryKey(target(under, node), listing=Listing.VALUES), "opened", [frame, under, node])
+        look(shell, QueryKey(target(under, node), listing=Listing.VALUES), "opened", [frame, under, node, True])
     if method == "setvalue":
         _write_value(shell, key, name, given[1:], text, node)
         return
@@ -135,7 +146,7 @@ def key_call(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any],
     enter(shell, text, request, shell.line(), "done", [Stage(None, None), None])
 
 
-def _opened_then(shell: Shell, frame: Run, key: KeyPath, node: str | None) -> None:
+def _opened_then(shell: Shell, frame: Run, key: KeyPath, node: str | None, writable: bool) -> None:
     answer = shell.answer
     assert answer is not None
     if answer.error is not None and answer.error != NOT_THERE:
@@ -147,6 +158,18 @@ def _opened_then(shell: Shell, frame: Run, key: KeyPath, node: str | None) -> No
         if absent(shell, key)
         else None
     )
+    if answer.things:
+        frame.values[-1].put(members.WRITABLE, writable)
 
 
-THEN: dict[str, Callable[..., None]] = {"value of": _value_of_then, "opened": _opened_then}
+def _read_anew_then(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any]) -> None:
+    """An open key shows what the registry holds now."""
+    things = shell.answer.things if shell.answer is not None else ()
+    frame.values[-1] = calls.call(key_thing(things[0], shell.surroundings) if things else of, method, given)
+
+
+THEN: dict[str, Callable[..., None]] = {
+    "value of": _value_of_then,
+    "opened": _opened_then,
+    "read anew": _read_anew_then,
+}

@@ -354,13 +354,18 @@ def next_change(shell: Shell, line: int) -> tuple[int, str] | None:
     return min(later, default=None)
 
 
-def leave_behind(shell: Shell, frame: Run) -> None:
-    """Say what a script that another one has called would have changed, had it not ended before, and not well."""
+def behind(shell: Shell, frame: Run) -> tuple[int, str] | None:
+    """The first change among the statements that a code has not come to."""
     source, offset = frame.code.whole.source, frame.code.offsets[frame.at - 1]
     later = [node for node in frame.code.whole.nodes if node[1] > offset]
-    left = min(Survey(shell, frame.scope).of(Doubt(source, later)).changes, default=None)
+    return min(Survey(shell, frame.scope).of(Doubt(source, later)).changes, default=None)
+
+
+def leave_behind(shell: Shell, frame: Run, why: str = "") -> None:
+    """Say what a script that another one has called would have changed, had it not ended before, and not well."""
+    left = behind(shell, frame)
     if left is not None:
-        shell.pass_over(*left, f"the script in which it stands ends before, with status {shell.status}")
+        shell.pass_over(*left, why or f"the script in which it stands ends before, with status {shell.status}")
 
 
 # --- commands -----------------------------------------------------------------------------------------------
@@ -383,7 +388,7 @@ def depends(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
             _leave_out(shell, shell.run_frame(), unknown, blocks[0].code.whole, stage.out)
             return
         name = text_of_any(stage.given.get("Process"))
-        if type(name) is not Unknown and name.lower().startswith(_ACTS):
+        if type(name) is not Unknown and name.lower().startswith(calls.ACTS):
             shell.pass_over(stage.call.line, stage.call.text, f"what it does {unknown.why}")
     elif stage.does == "function":
         assert stage.where is not None
@@ -395,9 +400,6 @@ def depends(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
             shell.pass_over(stage.call.line, stage.call.text, f"what it does {unknown.why}")
     if stage.does not in _SILENT:
         shell.write([unknown], stage.out)
-
-
-_ACTS = ("stop", "start", "kill", "delete", "remove", "set", "create", "change", "invoke", "terminate", "put", "run")
 
 
 def method(shell: Shell, unknown: Unknown, name: str, given: Sequence[Any], text: str) -> Any:

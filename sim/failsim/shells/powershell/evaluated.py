@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from failsim.shells.powershell import files, remote
+from failsim.shells.powershell import files, jobs, remote
 from failsim.shells.powershell.binding import cmdlet
 from failsim.shells.powershell.compiling import Compiler
 from failsim.shells.powershell.frames import Process, Stage, Then
@@ -18,10 +18,9 @@ from failsim.shells.powershell.parameters import bind_parameters
 from failsim.shells.powershell.programs import pass_over
 from failsim.shells.powershell.reading import read
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import NOTHING, Array, Block, Thing, Trouble, Unknown, each, text_of
+from failsim.shells.powershell.values import NOTHING, Block, Trouble, Unknown, each, text_of
 from failsim.shells.surroundings import SyntaxProblem
-
-JOB = "System.Management.Automation.PSRemotingJob"
+from failsim.shells.windows import BITS_32
 
 CMDLETS = (
     cmdlet("Invoke-Expression", "Command", "", "Command", "Command"),
@@ -32,8 +31,6 @@ CMDLETS = (
         "ScriptBlock",
         "InputObject",
     ),
-    cmdlet("Receive-Job", "Job Id Name", "Keep Wait AutoRemoveJob", "Job", "Job"),
-    cmdlet("Wait-Job", "Job Id Name Timeout State", "Any Force", "Job", "Job"),
     cmdlet(
         "Import-Module",
         "Name FullyQualifiedName Prefix Function Cmdlet Variable Alias MinimumVersion MaximumVersion RequiredVersion "
@@ -94,7 +91,10 @@ def _evaluate(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
-    """A job runs by itself; here before the script goes on, which waits for it anyway (assumed)."""
+    """A job has a PowerShell of its own."""
+    if stage.given.get("RunAs32"):
+        pass_over(shell, stage.call.text, BITS_32, stage.call.line)
+        return
     found = stage.given.get("ScriptBlock")
     if "FilePath" in stage.given:
         found = script(shell, text_of(stage.given["FilePath"]), stage.call.line, ".ps1")
@@ -102,25 +102,12 @@ def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
         pass_over(shell, stage.call.text, "the script that it runs is not followed", stage.call.line)
         return
     given = stage.given.get("ArgumentList")
-    output = Array()
-    shell.write(
-        [Thing(JOB, (("Name", "Job1"), ("Id", 1), ("State", "Completed"), ("*output", output)), "Job1")], stage.out
-    )
+    output = jobs.begin(shell, stage)
     scope = remote.apart(shell)
     bind_parameters(scope, found.code, [] if given is None else list(each(given)), {})
     process = Process()
     process.environment.update(shell.process.environment)
-    shell.call(found.code, scope, output).process = process
-
-
-def _of_job(shell: Shell, stage: Stage, item: Any) -> None:
-    """`Wait-Job` hands the job on, `Receive-Job` what it has written."""
-    for job in each(stage.given.get("Job") if item is NOTHING else item):
-        output = job.get("*output") if isinstance(job, Thing) and job.kind == JOB else None
-        if output is None:
-            shell.write([Unknown("depends on a job that is not known here")], stage.out)
-        else:
-            shell.write([job] if stage.does == "Wait-Job" else list(output), stage.out)
+    remote.run_in(shell, process, found.code, scope, output, "job")
 
 
 def _measure(shell: Shell, stage: Stage, item: Any) -> None:
@@ -139,6 +126,4 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     "Measure-Command": _measure,
     "Import-Module": _import,
     "Start-Job": _start_job,
-    "Receive-Job": _of_job,
-    "Wait-Job": _of_job,
 }

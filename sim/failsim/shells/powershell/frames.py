@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.powershell.compiling import Code, Doubt
-from failsim.shells.powershell.values import Array, Block, Date, Growing, Nothing, Span
+from failsim.shells.powershell.values import Array, Block, Date, Growing, Nothing, Span, Table
 from failsim.shells.windows import FOLDER
 
 
@@ -59,10 +59,10 @@ class Stage:
     """A command within a pipeline. `does`: the cmdlet, `function` or `program`; `given`: its arguments by parameter.
 
     `out`: where its output goes: a list, the next stage, or None: the screen. `kept`: what it remembers from one object
-    to the next. `full`: it takes no more.
+    to the next. `full`: it takes no more. `errors`: what its `-ErrorVariable` holds.
     """
 
-    __slots__ = ("action", "call", "does", "full", "given", "kept", "out", "scope", "where")
+    __slots__ = ("action", "call", "does", "errors", "full", "given", "kept", "out", "scope", "where")
 
     def __init__(self, call: Any, out: Any) -> None:
         self.call = call  # an Invocation; None where a method was called
@@ -71,6 +71,7 @@ class Stage:
         self.given: dict[str, Any] = {}
         self.kept: list[Any] = []
         self.full = False
+        self.errors: list[Any] | None = None
         self.action = ""
         self.scope: Scope | None = None
         self.where: Code | None = None
@@ -79,16 +80,18 @@ class Stage:
 class Process:
     """What a PowerShell has for itself. `drives`: the keys where its own begin, by their names in small letters.
 
-    `scope`: what the blocks that were sent to it have set.
+    `scope`: what the blocks that were sent to it have set; `defaults`: its `$PSDefaultParameterValues`.
     """
 
-    __slots__ = ("drives", "environment", "location", "scope")
+    __slots__ = ("closed", "defaults", "drives", "environment", "location", "scope")
 
     def __init__(self) -> None:
         self.environment: dict[str, Any] = {}
         self.location: list[str] = [FOLDER]
         self.drives: dict[str, str] = {}
         self.scope = Scope(None)
+        self.defaults = Table()
+        self.closed = False
 
 
 class Run:

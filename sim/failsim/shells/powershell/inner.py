@@ -14,7 +14,7 @@ from failsim.shells.batch.running import Batch
 from failsim.shells.batch.state import Unsure
 from failsim.shells.machine import End, Enter, PassOver, Say
 from failsim.shells.powershell.frames import Stage, Then
-from failsim.shells.powershell.programs import answers
+from failsim.shells.powershell.programs import answers, failed
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Assumed, Unknown, text_of
 from msgspec.structs import replace
@@ -63,6 +63,8 @@ def _ended(shell: Shell, stage: Stage, machine: Batch) -> None:
     unsure = _unknown(machine, status) if isinstance(status, Unsure) else None
     shell.status = int(status) if unsure is None else unsure
     shell.fault(status == 0 if unsure is None else _well(unsure))
+    if status:
+        failed(shell, stage)
     said = machine.texts[0] if machine.texts else ""
     shell.write([_line(machine, line) for line in said.splitlines()], stage.out)
 

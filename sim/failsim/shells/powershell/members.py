@@ -33,6 +33,8 @@ from failsim.shells.powershell.values import (
 KEY = "Microsoft.Win32.RegistryKey"
 VIEW = "*view"
 """The property of a hive's root that says whether it was opened as 32-bit programs see it."""
+WRITABLE = "*writable"
+"""The property of a key that is open for writing."""
 NODE = "*node"
 """The property of a key that was opened on another node: which; None: it is where the script runs."""
 
@@ -40,7 +42,7 @@ NODE = "*node"
 def base_key(node: str | None = None, view: int = NATIVE) -> Thing:
     """HKEY_LOCAL_MACHINE as an object of .NET."""
     root = "HKEY_LOCAL_MACHINE"
-    return Thing(KEY, (("Name", root), (NODE, node), (VIEW, view)), root)
+    return Thing(KEY, (("Name", root), (NODE, node), (VIEW, view), (WRITABLE, True)), root)
 
 
 def is_error(thrown: Any, kind: str) -> bool:
@@ -96,7 +98,7 @@ def get(of: Any, name: str) -> Any:
         case Switch() if low == "ispresent":
             return of.on
         case Reference() if low == "value":
-            return of.value
+            return of.variables.get(of.name)
     return 1 if low in ("count", "length") else None
 
 
@@ -197,7 +199,7 @@ def put(of: Any, name: str, value: Any) -> None:
         case Table():
             of.put(name, value)
         case Reference() if name.lower() == "value":
-            of.value = value
+            of.variables[of.name] = value
         case Thing() if of.has(name):
             of.put(name, value)
         case list():

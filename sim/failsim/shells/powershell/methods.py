@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.machine import Clock
-from failsim.shells.powershell import calls, clusters, dotnet, files, members, process, programs, statics
+from failsim.shells.powershell import calls, dotnet, files, members, process, programs, statics
 from failsim.shells.powershell.frames import Run, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
@@ -64,10 +64,8 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
             frame.values.append(statics.static_call(of, name, given))
     elif isinstance(of, Thing) and of.kind == CMDLET:
         frame.values.append(_of_function(shell, low, given))
-    elif isinstance(of, Thing) and dotnet.changes(of, low):
+    elif isinstance(of, Thing) and dotnet.asks(of, low):
         dotnet.key_call(shell, frame, of, low, given, text)
-    elif isinstance(of, Thing) and clusters.changes(of, low):
-        clusters.method(shell, frame, of, low, given, text)
     elif isinstance(of, Thing) and of.kind != members.KEY:
         frame.values.append(_of_thing(shell, of, name, given, text))
     else:

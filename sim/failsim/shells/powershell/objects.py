@@ -49,7 +49,9 @@ def _for_each(shell: Shell, stage: Stage, item: Any) -> None:
         shell.call_block(process, None if item is NOTHING else item, stage.out)
     elif process is not None:
         name, given = text_of(process), each(stage.given.get("ArgumentList"))
-        if (isinstance(item, Thing | Table) and item.has(name)) or members.get(item, name) is not None:
+        if isinstance(item, Thing) and not item.has(name) and name.lower().startswith(calls.ACTS):
+            shell.pass_over(stage.call.line, stage.call.text, f"what {name}() of {item.kind} does is not followed")
+        elif (isinstance(item, Thing | Table) and item.has(name)) or members.get(item, name) is not None:
             shell.write([members.get(item, name)], stage.out)
         elif isinstance(item, Thing):
             shell.write([None], stage.out)

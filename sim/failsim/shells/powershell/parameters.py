@@ -17,11 +17,14 @@ def converted(kind: str, value: Any) -> Any:
     return convert(kind, None if value is NOTHING else value)
 
 
-def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str, Any]) -> None:
-    """Give a function's parameters their values. Raises Trouble."""
-    for parameter in code.parameters:
+def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str, Any]) -> list[Parameter]:
+    """Give a function's parameters their values; answers with those that were given one. Raises Trouble."""
+    bound = []
+    for parameter in sorted(code.parameters, key=lambda each: (each.position is None, each.position)):
         name = parameter.name.lower()
         switch = parameter.kind.lower() in ("switch", "switchparameter", "system.management.automation.switchparameter")
+        if name in named or (loose and not switch):
+            bound.append(parameter)
         if name in named:
             scope.variables[name] = fitting(parameter, named[name])
             scope.kinds[name] = parameter.kind
@@ -37,6 +40,7 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str,
         text = f"A positional parameter cannot be found that accepts argument '{text_of(loose[0])}'."
         raise Trouble("PositionalParameterNotFound", text, "System.Management.Automation.ParameterBindingException")
     scope.variables["args"] = Array(loose)
+    return bound
 
 
 def fitting(parameter: Parameter, value: Any) -> Any:

@@ -28,7 +28,7 @@ from failsim.scenario.words import CommandError, Word, split
 from failsim.shells import harmless
 from failsim.shells.copying import TOOLS
 from failsim.shells.machine import Enter, PassOver
-from failsim.shells.powershell import files
+from failsim.shells.powershell import files, jobs, showing
 from failsim.shells.powershell.binding import arguments, cmdlet
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
@@ -77,7 +77,7 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
     if item is NOTHING:
         _begin(shell, stage)
     else:
-        stage.kept.append(item)
+        stage.kept.append(showing.shown(item))
 
 
 def finish(shell: Shell, stage: Stage) -> None:
@@ -115,7 +115,6 @@ def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
     if command is not None and not isinstance(command.request, _FOUND):
         _enter(shell, stage, command)
     elif tool not in PROGRAMS and _CMDLET.fullmatch(given[0]):
-        shell.status = 0
         if _changes(given):
             pass_over(shell, line, f"what {given[0]} does is not followed", stage.call.line)
         shell.write([found_by(given[0])], stage.out)
@@ -156,8 +155,11 @@ def _start(shell: Shell, stage: Stage, _: Any) -> None:
     given = stage.given
     texts = [text_of(word) for word in each(given["ArgumentList"])] if given.get("ArgumentList") is not None else []
     words = [text_of(given.get("FilePath")), *(word.text for text in texts for word in split(text))]
+    shell.frames.append(Then("status", [shell.status]))
     if given.get("PassThru"):
         shell.frames.append(Then("started", [stage]))
+    if not given.get("Wait"):
+        jobs.begin(shell, stage, listed=False)
     shell.frames.append(Then("program", [Stage(stage.call, None), words]))
 
 
@@ -234,7 +236,18 @@ def _returned_then(shell: Shell, stage: Stage) -> None:
         pass_over(shell, stage.call.text, UNANSWERED, stage.call.line)
     if answer.status:
         shell.fault()
+        failed(shell, stage)
     shell.write(answer.output.splitlines(), stage.out)
+
+
+_REDIRECTS_ERRORS = re.compile(r"\b(?:reg|net)(?:\.exe)?\s.*\s[2*]>", re.IGNORECASE | re.DOTALL)
+
+
+def failed(shell: Shell, stage: Stage) -> None:
+    """A program has failed: before 7.2 its redirected errors are PowerShell's own (about_Preference_Variables)."""
+    if _REDIRECTS_ERRORS.search(stage.call.text) and shell.preference() == "stop":
+        why = "in Windows PowerShell its error stops the script, as it is redirected under 'Stop'; leave out '2>'"
+        shell.pass_over(stage.call.line, stage.call.text, why)
 
 
 def pass_over(shell: Shell, text: str, why: str, line: int | None = None) -> None:
@@ -251,11 +264,6 @@ def content(shell: Shell, stage: Stage, _: Any) -> None:
         text = files.read(shell, stage, name)
         if text is not None:
             shell.write([text] if whole or type(text) is Unknown else text.splitlines(), stage.out)
-
-
-def out_string(shell: Shell, stage: Stage, item: Any) -> None:
-    if item is not NOTHING:
-        shell.write([f"{text_of(item)}\r\n"], stage.out)
 
 
 def _inner_then(shell: Shell, *given: Any) -> None:

@@ -128,11 +128,11 @@ class Reader(Expressions):
             self.breaks()
             if self.takes(")"):
                 return found
-            begin, kind, said = self.at, "", ""
+            begin, kind, said = self.at, "", list[str]()
             while self.sees("["):
                 start = self.at
                 if self.attribute():
-                    said += self.text[start : self.at].lower()
+                    said.append(self.text[start : self.at])
                 else:
                     kind = self.type_name()
                 self.breaks()
@@ -531,10 +531,12 @@ class Reader(Expressions):
         self.blank()
         begin = self.at
         file = self.argument()
-        if redirected[0].lstrip("1*") in (">", ">>") and self.text[begin : self.at].lower() != "$null":
+        if redirected[0].lstrip("1*") in (">", ">>"):
             adds = [("parameter", begin, "Append", None)] if ">>" in redirected[0] else []
             name = ("const", begin, "Out-File")
             self.to_file = "command", begin, "", name, [("value", begin, file), *adds], self.at
+            if self.text[begin : self.at].lower() == "$null":
+                self.to_file = "command", begin, "", ("const", begin, "Out-Null"), [], self.at
 
     def _command_argument(self) -> Node:
         begin = self.at

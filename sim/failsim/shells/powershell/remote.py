@@ -11,12 +11,15 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.machine import Look
-from failsim.shells.powershell.binding import cmdlet
-from failsim.shells.powershell.frames import Process, Scope, Stage, Then
+from failsim.shells.powershell import jobs
+from failsim.shells.powershell.binding import arguments, cmdlet
+from failsim.shells.powershell.compiling import Code
+from failsim.shells.powershell.frames import Pipe, Process, Run, Scope, Stage, Then
 from failsim.shells.powershell.parameters import bind_parameters
 from failsim.shells.powershell.programs import pass_over
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Block, Thing, Trouble, Unknown, each, text_of
+from failsim.shells.windows import BITS_32
 
 SESSION = "System.Management.Automation.Runspaces.PSSession"
 
@@ -43,15 +46,39 @@ def node_of(shell: Shell, name: str) -> str | None:
     return shell.disks.machine(name, shell.here)
 
 
-def session(shell: Shell, stage: Stage, _: Any) -> None:
+def session(shell: Shell, stage: Stage, item: Any) -> None:
     """`New-PSSession`: an object that remembers where it leads."""
+    if _is_32_bit(shell, stage):
+        return
     opened = []
-    for name, _ in _machines(stage.given) or [(shell.here, None)]:
+    for name, _ in _machines(stage.given) or [(shell.here if item is NOTHING else text_of(item), None)]:
         number = len(shell.processes)
         shell.processes[number] = Process()
         said = (("Id", number), ("ComputerName", name), ("State", "Opened"), ("Name", name))
         opened.append(Thing(SESSION, said, name))
     shell.write(opened, stage.out)
+
+
+def _close(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Remove-PSSession`: where it is not known which, all are taken as closed."""
+    values = [value for kind, _, value, _ in arguments(shell, stage.call) if kind == "value"]
+    given = [one for value in (item, *values) for one in each(value) if one is not None]
+    named = [one.get("Id") for one in given if _is_session(one)]
+    for number, process in shell.processes.items():
+        process.closed = process.closed or (number in named if named else bool(given))
+
+
+def _import(shell: Shell, stage: Stage, _: Any) -> None:
+    why = "which commands run on the other machine from here on is not followed; 'Invoke-Command' is"
+    pass_over(shell, stage.call.text, why, stage.call.line)
+
+
+def _is_32_bit(shell: Shell, stage: Stage) -> bool:
+    """Whether the other PowerShell is one, which is said."""
+    found = text_of(stage.given.get("ConfigurationName")).endswith("32")
+    if found:
+        pass_over(shell, stage.call.text, BITS_32, stage.call.line)
+    return found
 
 
 def invoke(shell: Shell, stage: Stage, item: Any) -> None:
@@ -75,6 +102,14 @@ def invoke(shell: Shell, stage: Stage, item: Any) -> None:
     if not machines:
         shell.call_block(block, item, stage.out, given, own=True)
         return
+    if _is_32_bit(shell, stage):
+        return
+    if item is not NOTHING or "InputObject" in stage.given:
+        why = "what is piped to another machine is not followed; -ArgumentList is"
+        pass_over(shell, stage.call.text, why, stage.call.line)
+        return
+    if stage.given.get("AsJob"):
+        stage.out, stage.action = jobs.begin(shell, stage), "job"
     for name, number in reversed(machines):
         node = node_of(shell, name)
         if node is None:
@@ -149,14 +184,36 @@ def _remote_then(shell: Shell, stage: Stage, block: Block, given: list[Any], nod
         shell.complain(Trouble("NetworkPathNotFound,PSSessionStateBroken", text), stage.action)
         return
     process = Process() if number is None else shell.processes.setdefault(number, Process())
+    if process.closed:
+        pass_over(shell, stage.call.text, "its session has been closed", stage.call.line)
+        return
     scope = process.scope
     anew = {parameter.name.lower() for parameter in block.code.parameters}
     kept = {name: value for name, value in scope.variables.items() if not (name in anew or name.startswith("using:"))}
     scope.variables = kept | apart(shell).variables
     bind_parameters(scope, block.code, list(given), {})
-    frame = shell.call(block.code, scope, stage.out, node=node)
-    frame.process = process
-    frame.open.append(("remote", None, 0, 1, stage.action))
+    run_in(shell, process, block.code, scope, stage.out, shell.preference(stage.action)).node = node
+
+
+def run_in(shell: Shell, process: Process, code: Code, scope: Scope, out: Any, action: str) -> Run:
+    """Run a code in another PowerShell, whose exit codes stay there. `action`: what its errors do to the caller."""
+    shell.frames.append(Then("status", [shell.status]))
+    frame = shell.call(code, scope, out)
+    frame.process, shell.status = process, None
+    frame.open.append(("remote", None, 0, 1, action))
+    return frame
+
+
+def _error_then(shell: Shell, record: Thing) -> None:
+    """An error that another machine shows is one of `Invoke-Command`, which may stop at it."""
+    from failsim.shells.powershell import doubt  # noqa: PLC0415 - it needs all cmdlets
+
+    runs = ((at, frame) for at, frame in enumerate(shell.frames) if type(frame) is Run and frame.open)
+    for at, frame in [(at, frame) for at, frame in runs if frame.open[0][0] == "remote"][-1:]:
+        next(pipe for pipe in reversed(shell.frames[:at]) if type(pipe) is Pipe).well = False
+        if frame.open[0][4] in ("stop", "1"):
+            shell.frames[at:] = [Then("throw", [record])]
+            doubt.leave_behind(shell, frame, "an error above it stops Invoke-Command, and it may have run by then")
 
 
 CMDLETS = (
@@ -192,7 +249,13 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     "Invoke-Command": invoke,
     "New-PSSession": session,
     "Enter-PSSession": enter,
+    **dict.fromkeys(("Remove-PSSession", "Disconnect-PSSession"), _close),
+    "Import-PSSession": _import,
     "Exit-PSSession": lambda *_: None,
     **dict.fromkeys(_TESTS, test),
 }
-THEN: dict[str, Callable[..., None]] = {"remote": _remote_then, "tested node": _tested_then}
+THEN: dict[str, Callable[..., None]] = {
+    "remote": _remote_then,
+    "remote error": _error_then,
+    "tested node": _tested_then,
+}

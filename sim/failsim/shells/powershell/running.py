@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from failsim.shells.machine import Answer, Ask, End, PassOver
-from failsim.shells.powershell import commands, doubt
+from failsim.shells.machine import Answer, Ask, End, Enter, PassOver
+from failsim.shells.powershell import commands, doubt, jobs
 from failsim.shells.powershell.computing import COMPUTES, compute
-from failsim.shells.powershell.frames import Feed, Pipe, Run, Then
+from failsim.shells.powershell.frames import Feed, Pipe, Run, Stage, Then
 from failsim.shells.powershell.operators import TooMuch
 from failsim.shells.powershell.state import Left, Over, Shell
 from failsim.shells.powershell.steps import STEPS
@@ -27,8 +27,14 @@ UNKNOWN = {
         ("NamedParameterNotFound", "PositionalParameterNotFound", "AmbiguousParameter"), "not with these parameters"
     ),
     "MissingMandatoryParameter": "a parameter has no value",
+    "CommandNotFoundException": "that function is not known there: it is defined further down, or on another machine",
+    "ParameterArgumentValidationError": "the function refuses what it is given",
+    "VariableNotWritable": "that variable is read-only; give it another name",
+    "VariableIsUndefined": "Set-StrictMode refuses a variable that is not set",
+    "PropertyNotFoundStrict": "Set-StrictMode refuses a property that is not there",
+    "KeyNotWritable": "the key is not open for writing; OpenSubKey(NAME, $true) gives one that is",
 }
-"""Errors that a script also meets here for what is not modelled: what it would have done there is not known."""
+"""Errors that no script means to meet, or meets only here: what it would have done there is not known."""
 
 
 class Running(Shell):
@@ -63,12 +69,14 @@ class Running(Shell):
                 return self._end(1, f"line {self.line()} makes something larger than any procedure needs")
             except Over as over:
                 return self._end(*over.args)
-        return self.wanted
+        return jobs.marked(self, self.wanted) if self.jobs and isinstance(self.wanted, Enter) else self.wanted
 
-    def _end(self, status: int, why: str = "", line: int = 0) -> Ask:
+    def _end(self, status: int, why: str = "", line: int = 0, script: Run | None = None) -> Ask:
         """The script is over, perhaps in the middle (`line`): what it would have changed after that is said first."""
         line = next((self._line_of(frame) for frame in self.frames if type(frame) is Run), line)
-        left = doubt.next_change(self, line) if status else None
+        left = doubt.next_change(self, line) if status or why else None
+        if left is None and status and script is not None:
+            left = doubt.behind(self, script)  # on the same line
         self.frames.clear()
         self.asks = 0  # what is left to be said is asked as well
         self.over = End(status, why)
@@ -116,7 +124,10 @@ class Running(Shell):
             del self.frames[-2]
 
     def _feed(self, feed: Feed) -> None:
-        if feed.at >= len(feed.items) or feed.to.full:
+        stage = feed.to
+        while not stage.full and type(stage.out) is Stage:  # `Select-Object -First` stops what comes before it
+            stage = stage.out
+        if feed.at >= len(feed.items) or stage.full:
             self.frames.pop()
             return
         item = feed.items[feed.at]

@@ -62,7 +62,7 @@ class Script:
         ended, state = copied(before._state, {}), self._state
         for name in ("variables", "kinds", "functions"):
             getattr(state.root, name).update(getattr(ended.root, name))
-        state.processes = ended.processes
+        state.processes, state.jobs = ended.processes, ended.jobs
         state.run_frame().process = ended.processes[None]
 
     def written(self) -> str:

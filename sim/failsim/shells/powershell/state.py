@@ -16,7 +16,7 @@ from typing import Any
 from failsim.shells.disks import Disks
 from failsim.shells.machine import Answer, Ask, End, PassOver, Say
 from failsim.shells.powershell import values
-from failsim.shells.powershell.automatic import AUTOMATIC, environment
+from failsim.shells.powershell.automatic import AUTOMATIC, READ_ONLY, environment
 from failsim.shells.powershell.compiling import Code
 from failsim.shells.powershell.frames import Feed, Pipe, Process, Run, Scope, Then
 from failsim.shells.powershell.parameters import bind_parameters, converted
@@ -53,6 +53,7 @@ class Shell:
         "disks",
         "errors",
         "frames",
+        "jobs",
         "over",
         "processes",
         "result",
@@ -75,7 +76,8 @@ class Shell:
         self.over = End(0)
         self.root.variables["args"] = Array()
         self.disks = Disks(surroundings.names.nodes)
-        self.errors: list[Any] = []
+        self.errors = values.Growing()
+        self.jobs: list[Thing] = []
         self.said: list[str] = []
         self.told: tuple[tuple[int, str], ...] = ()
         self.well: Any = True
@@ -136,6 +138,12 @@ class Shell:
         """The node on which commands run now."""
         return self.node or self.surroundings.node
 
+    @property
+    def strict(self) -> int:
+        """The version of `Set-StrictMode` that holds here; 0: none."""
+        holder = self.run_frame().scope.holder("*strict")
+        return 0 if holder is None else int(holder.variables["*strict"])
+
     # --- output
 
     def write(self, items: list[Any], out: Any) -> None:
@@ -163,16 +171,29 @@ class Shell:
             ("InvocationInfo", Thing("InvocationInfo", (("ScriptLineNumber", self.line()),), "")),
             ("CategoryInfo", Thing("ErrorCategoryInfo", (("Category", "NotSpecified"),), "")),
         )
-        return Thing("System.Management.Automation.ErrorRecord", said, trouble.text)
+        record = Thing("System.Management.Automation.ErrorRecord", said, trouble.text)
+        for stage in (stage for frame in self.frames if type(frame) is Pipe for stage in frame.stages):
+            if stage.errors is not None:
+                stage.errors.append(record)
+        return record
 
-    def tell(self, record: Thing, *, shown: bool = False) -> None:
+    def remember(self, record: Thing) -> None:
+        """Have an error in `$Error`."""
+        if record not in self.errors[:1]:
+            self.errors.insert(0, record)
+            del self.errors[256:]
+
+    def tell(self, record: Thing, action: str = "", *, shown: bool = False) -> None:
         """The error is shown, if it has not been, and the script goes on."""
         self.well = False
-        if not shown and self.preference() not in ("silentlycontinue", "ignore"):
+        self.remember(record)
+        if self.preference(action) in ("silentlycontinue", "ignore", "0"):
+            return
+        if self.node is not None:
+            self.frames.append(Then("remote error", [record]))
+        if not shown:
             text = self._typed() or f"line {self.line()}"
             self.frames.append(Then("nothing", [], Say(text, values.text_of(record), f"line {self.line()}", 1)))
-        self.errors.insert(0, record)
-        del self.errors[256:]
 
     def preference(self, action: str = "") -> str:
         """What happens with an error: `continue`, `stop`, `silentlycontinue` or `ignore`."""
@@ -189,12 +210,14 @@ class Shell:
             self.leave(("error", self.record(stopped), True))
             raise Left
         if wanted != "ignore":
-            self.tell(self.record(trouble), shown=shown or wanted == "silentlycontinue")
+            self.tell(self.record(trouble), wanted, shown=shown)
 
     def complain_remote(self, record: Thing, action: str) -> None:
         """A block on another machine has ended with an error, which the script goes on after, if it wants to."""
         self.fault()
-        if self.preference(action) in ("stop", "1"):
+        if action == "job":
+            self.pass_over(self.line(), self._typed(), f"the job fails: {values.text_of(record)}")
+        elif self.preference(action) in ("stop", "1"):
             self.leave(("error", record, True))
         elif self.preference(action) != "ignore":
             self.tell(record)
@@ -221,6 +244,7 @@ class Shell:
     def leave(self, signal: Signal) -> None:
         """Jump out to where the signal is taken. Raises Over where it ends the script."""
         kind, line, last = signal[0], 1, 1
+        script = next((frame for frame in self.frames if type(frame) is Run), None)
         while self.frames:
             frame = self.frames[-1]
             if type(frame) is Run:
@@ -244,13 +268,13 @@ class Shell:
                     return
             self.frames.pop()
         if kind == "exit":
-            raise Over(signal[1], "", last)
+            raise Over(signal[1], "", last, script)
         if kind == "error":
             record = signal[1]
             self.tell(record, shown=True)
             where = signal[3] if len(signal) > 3 else line
-            raise Over(1, f"line {where} ends it: {values.text_of(record)}", last)
-        raise Over(0)
+            raise Over(1, f"line {where} ends it: {values.text_of(record)}", last, script)
+        raise Over(0, "" if kind == "return" else f"line {line} ends it: '{kind}' is in no loop", line - 1)
 
     def _ends_here(self, frame: Run) -> bool:
         """Whether this frame is the first one of a script that another one has called."""
@@ -358,9 +382,9 @@ class Shell:
                 raise Trouble("DriveNotFound", f"Cannot find drive. A drive with the name '{space}' does not exist.")
         else:
             plain = space
-        if plain in ("true", "false", "null", "?", "home", "pid"):
-            if plain == "null":
-                return value
+        if plain == "null":
+            return value
+        if plain in READ_ONLY or f"*constant {plain}" in scope.variables:
             raise Trouble(
                 "VariableNotWritable", f"Cannot overwrite variable {plain} because it is read-only or constant."
             )

@@ -69,7 +69,9 @@ def _ask_for(shell: Shell, frame: Run, name: str) -> None:
 
 
 def _default(_: Shell, frame: Run, parameter: Parameter) -> None:
-    frame.scope.variables[parameter.name.lower()] = fitting(parameter, frame.values.pop())
+    value = frame.values.pop()
+    stays = value is None and parameter.kind.lower() not in ("string", "int", "bool", "switch")
+    frame.scope.variables[parameter.name.lower()] = None if stays else fitting(parameter, value)
 
 
 def _write(shell: Shell, frame: Run) -> None:
@@ -232,13 +234,14 @@ def _throw(shell: Shell, frame: Run, again: bool) -> None:
     shell.leave(("error", shell.record(trouble), True, shell.line()))
 
 
-def _catch(_: Shell, frame: Run, kinds: tuple[str, ...], other: int) -> None:
+def _catch(shell: Shell, frame: Run, kinds: tuple[str, ...], other: int) -> None:
     record = frame.values[-1][1]
     thrown = record.get("Exception")
     if kinds and not any(members.is_error(thrown, kind) for kind in kinds):
         frame.at = other
         return
     frame.values.pop()
+    shell.remember(record)
     had = "_" in frame.scope.variables, frame.scope.variables.get("_")
     frame.open.append(("under", None, len(frame.values), len(frame.outs), ("_", *had)))
     frame.scope.variables["_"] = record

@@ -192,12 +192,18 @@ class Block:
 
 
 class Reference:
-    """`[ref]$x`, `[switch]`: a value that stands for itself and is what its type says."""
+    """`[ref]$x`: the variable of this name among these."""
 
-    __slots__ = ("value",)
+    __slots__ = ("name", "variables")
 
-    def __init__(self, value: Any) -> None:
-        self.value = value
+    def __init__(self, variables: dict[str, Any], name: str) -> None:
+        self.variables, self.name = variables, name
+
+
+class Dashed(str):
+    """`-Name` among the `$args` of a function: splatted, it is a parameter again."""
+
+    __slots__ = ()
 
 
 class Switch:
@@ -655,7 +661,7 @@ def convert(name: str, value: Any) -> Any:
                 raise cannot_convert(value, full)  # one that only Add-Type brings
             return value if isinstance(value, Kind) else Kind(text_of(value))
         case "system.ref":
-            return Reference(value)
+            return value if isinstance(value, Reference) else Reference({"": value}, "")
     if low.startswith(("system.collections.generic.list[", "system.list[")):
         inner = name[name.index("[") + 1 : -1]
         return Growing((convert(inner, item) for item in each(value)) if value is not None else (), inner)

@@ -10,8 +10,8 @@ from typing import Any
 
 from failsim.scenario.cmdlets import ALIASES
 from failsim.shells.powershell import statics
-from failsim.shells.powershell.binding import cmdlet
-from failsim.shells.powershell.frames import Stage
+from failsim.shells.powershell.binding import arguments, cmdlet
+from failsim.shells.powershell.frames import Scope, Stage
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
     NOTHING,
@@ -56,13 +56,28 @@ def _add_member(shell: Shell, stage: Stage, item: Any) -> None:
 
 def _set_variable(shell: Shell, stage: Stage, item: Any) -> None:
     value = stage.given.get("Value", None if item is NOTHING else item)
-    scope = text_of(stage.given.get("Scope", "")).lower()
-    shell.assign(
-        f"{scope}:{text_of(stage.given.get('Name'))}"
-        if scope in ("script", "global")
-        else text_of(stage.given.get("Name")),
-        value,
-    )
+    name, scope = text_of(stage.given.get("Name")).lower(), _scope(shell, stage)
+    if stage.given.get("Force"):
+        scope.variables.pop(f"*constant {name}", None)
+    if scope is shell.run_frame().scope:
+        shell.assign(name, value)
+    else:
+        scope.variables[name] = value
+    if any(word in text_of(stage.given.get("Option")).lower() for word in ("readonly", "constant")):
+        scope.variables[f"*constant {name}"] = True
+
+
+def _scope(shell: Shell, stage: Stage) -> Scope:
+    """The one that `-Scope` names: 1 is the caller's."""
+    scope, named = shell.run_frame().scope, text_of(stage.given.get("Scope")).lower()
+    for _ in range(int(named[:3]) if named.isdecimal() else 0):
+        scope = scope.outer or scope
+    return scope.root if named in ("script", "global") else scope
+
+
+def _strict_mode(shell: Shell, stage: Stage, _: Any) -> None:
+    given = next((text_of(value) for _, _, value, _ in arguments(shell, stage.call) if value is not None), "")
+    shell.run_frame().scope.variables["*strict"] = {"": 0, "1": 1}.get(given[:1], 2)
 
 
 def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
@@ -70,7 +85,7 @@ def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
     if "Name" not in stage.given or any(mark in name for mark in "*?["):
         shell.write([Unknown("depends on which variables there are")], stage.out)
         return
-    value = shell.variable(name)
+    value = shell.variable(name, _scope(shell, stage))
     if value is None and shell.run_frame().scope.holder(name.lower()) is None:
         shell.complain(Trouble("VariableNotFound", f"Cannot find a variable with the name '{name}'."), stage.action)
         return
@@ -81,7 +96,7 @@ def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
 
 def _remove_variable(shell: Shell, stage: Stage, _: Any) -> None:
     for name in each(stage.given.get("Name")):
-        shell.run_frame().scope.variables.pop(text_of(name).lower(), None)
+        _scope(shell, stage).variables.pop(text_of(name).lower(), None)
 
 
 def _module(shell: Shell, stage: Stage, _: Any) -> None:
@@ -122,6 +137,7 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     "New-Object": _new_object,
     "Add-Member": _add_member,
     **dict.fromkeys(("Set-Variable", "New-Variable"), _set_variable),
+    "Set-StrictMode": _strict_mode,
     "Get-Variable": _get_variable,
     "Remove-Variable": _remove_variable,
     **dict.fromkeys(("Get-Module", "Get-Command"), _module),

@@ -1,0 +1,52 @@
+"""`[ValidateRange(1, 60)]` and its like: a function does not run with what they refuse.
+
+Sources:  about_Functions_Advanced_Parameters.
+Assumed:  what is not known here passes.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+from failsim.shells.powershell import evaluated
+from failsim.shells.powershell.binding import BINDING
+from failsim.shells.powershell.compiling import Parameter
+from failsim.shells.powershell.frames import Then
+from failsim.shells.powershell.state import Shell
+from failsim.shells.powershell.values import Assumed, Trouble, Unknown, each, truth
+
+_HOLDS = {
+    "set": "$_ -in @(GIVEN)",
+    "range": "$low, $high = GIVEN; $low -le $_ -and $high -ge $_",
+    "length": "$low, $high = GIVEN; $low -le $_.Length -and $high -ge $_.Length",
+    "pattern": "$_ -match (GIVEN)",
+    "script": "& GIVEN",
+    "notnull": "$null -ne $_",
+    "notnullorempty": "$null -ne $_ -and ($_ -isnot [string] -or $_.Length)",
+}
+"""What each attribute asks of a value, in PowerShell."""
+
+_ATTRIBUTE = re.compile(
+    rf"\[\s*Validate({'|'.join(_HOLDS)})\s*\((.*?)(?:,\s*\w+\s*=[^{{}}]*)?\)\s*\]", re.I | re.DOTALL
+)
+
+
+def validate(shell: Shell, parameter: Parameter, value: Any, line: int) -> None:
+    """Have a value looked at before whatever is on the frames runs. Raises Trouble."""
+    for found in filter(None, map(_ATTRIBUTE.fullmatch, parameter.attributes)):
+        block = evaluated.block(_HOLDS[found[1].lower()].replace("GIVEN", found[2].strip()), line)
+        for item in each(value):
+            if type(item) not in (Unknown, Assumed):
+                said: list[Any] = []
+                shell.frames.append(Then("validated", [parameter.name, said]))
+                shell.call_block(block, item, said, own=True)
+
+
+def _validated_then(_: Shell, name: str, said: list[Any]) -> None:
+    if not any(type(one) is Unknown for one in said) and not (said and truth(said[-1])):
+        raise Trouble("ParameterArgumentValidationError", f"Cannot validate argument on parameter '{name}'.", BINDING)
+
+
+THEN: dict[str, Callable[..., None]] = {"validated": _validated_then}
