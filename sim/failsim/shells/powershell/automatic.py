@@ -76,6 +76,9 @@ AUTOMATIC: dict[str, Callable[[Any], Any]] = {
     "pscmdlet": lambda _: Thing(values.CMDLET, (), values.CMDLET),
     "whatifpreference": lambda _: False,
     "erroractionpreference": lambda _: "Continue",
+    "warningpreference": lambda _: "Continue",
+    "confirmpreference": lambda _: "High",
+    **dict.fromkeys(("verbosepreference", "debugpreference", "informationpreference"), lambda _: "SilentlyContinue"),
     "ofs": lambda _: " ",
     "executioncontext": lambda _: Thing(f"{_SPACE}.EngineIntrinsics", (), "$ExecutionContext"),
 }

@@ -224,11 +224,11 @@ def place_of(items: list[Any], wanted: Any) -> int:
     return next((at for at, item in enumerate(items) if operators.equal(item, wanted, True)), -1)
 
 
-def _drop(items: list[Any], wanted: Any) -> Any:
+def _drop(items: Growing, wanted: Any) -> Any:
     place = place_of(items, wanted)
     if place >= 0:
         del items[place]
-    return NOTHING
+    return place >= 0 if items.of else NOTHING
 
 
 _ARRAY: dict[str, Callable[..., Any]] = {

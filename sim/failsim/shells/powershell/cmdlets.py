@@ -20,6 +20,7 @@ from failsim.shells.powershell import (
     jobs,
     methods,
     objects,
+    ordering,
     paths,
     programs,
     provider,
@@ -58,6 +59,23 @@ LOOKING = (
 )
 """What finds something that is not simulated."""
 
+NOT_FOLLOWED = {
+    **{each.name: "Exclude Include Filter" for each in provider.CMDLETS},
+    "Get-ChildItem": "Exclude Depth",
+    "Select-Object": "ExcludeProperty InputObject",
+    "Sort-Object": "Top CaseSensitive InputObject",
+    "Group-Object": "InputObject",
+    "Measure-Object": "Line Word Character InputObject",
+    "Compare-Object": "SyncWindow PassThru",
+    "Select-String": "Context AllMatches List",
+    "Get-Date": "Year Month Day Hour Minute Second",
+    "Split-Path": "LeafBase Extension IsAbsolute",
+    "Import-Clixml": "First Skip",
+    "ConvertFrom-Json": "AsHashtable",
+    "Set-Service": "ComputerName",
+}
+"""Parameters that change what a cmdlet does and are not modelled: with one of them, what it does is not known."""
+
 OWN_BINDING = frozenset({"Where-Object", "Write-Output", "Write-Host", *QUIET, *LOOKING})
 """Cmdlets that take their arguments as they come."""
 
@@ -66,6 +84,7 @@ CMDLETS: dict[str, Cmdlet] = {
     for each in (
         *map(Cmdlet, (*QUIET, *LOOKING)),
         *objects.CMDLETS,
+        *ordering.CMDLETS,
         *saying.CMDLETS,
         *variables.CMDLETS,
         *remote.CMDLETS,
@@ -111,7 +130,7 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     **paths.TAKE,
     **clusters.TAKE,
 }
-FINISH = {**objects.FINISH, **files.FINISH, **texts.FINISH, **showing.FINISH}
+FINISH = {**objects.FINISH, **ordering.FINISH, **files.FINISH, **texts.FINISH, **showing.FINISH}
 THEN: dict[str, Callable[..., None]] = {
     "nothing": lambda _: None,
     "job": lambda _, _number: None,
@@ -120,6 +139,7 @@ THEN: dict[str, Callable[..., None]] = {
     "fail": lambda shell, *trouble: shell.leave(("error", shell.record(Trouble(*trouble)), False)),
     "write": lambda shell, items, out: shell.write(items, out),
     **objects.THEN,
+    **ordering.THEN,
     **saying.THEN,
     **methods.THEN,
     **dotnet.THEN,

@@ -222,6 +222,8 @@ class Part:
     def _assign(self, at: int, target: Node, operator: str, what: Node) -> None:
         self._assigned(at, target, operator, what)
         self.step(at, "pop")
+        if what[0] in ("const", "number", "var", "binary"):
+            self.step(at, "well")
 
     def _assigned(self, at: int, target: Node, operator: str, what: Node) -> None:
         """Assign, and leave the value on the stack."""
@@ -334,6 +336,9 @@ class Part:
     def _foreach(self, at: int, label: str | None, name: str, over: Node, body: list[Node]) -> None:
         again, end, after = self.later(), self.later(), self.later()
         self._result(over)
+        source = over[2] if over[0] in ("member", "call") and str(over[3][-1]).lower() in _ENUMERATES else over
+        if source[0] == "var":
+            self.step(at, "enumerate", source[2], self.doubt(*body))
         self.step(at, "iterate", False, after, self.doubt(*body))
         self.step(at, "open", "loop", end, (label, again, self.doubt(*body)))
         self.here(again)
@@ -572,6 +577,7 @@ def _settled(part: Any) -> Any:
     return part
 
 
+_ENUMERATES = ("keys", "values", "getenumerator")
 _STATEMENTS = frozenset(
     [
         "nothing",

@@ -132,6 +132,16 @@ def _unary(_: Shell, frame: Run, operator: str) -> None:
     frame.values[-1] = operators.unary(operator, plain(frame.values[-1]))
 
 
+def matches(frame: Run, text: Any, pattern: Any, cased: bool) -> bool:
+    """Whether a pattern matches; then `$Matches` has its groups, of which those without a name are counted."""
+    found = operators.matched(text, pattern, cased)
+    if found is not None:
+        counted = [found[at] for at in range(found.re.groups + 1) if at not in found.re.groupindex.values()]
+        groups = (*enumerate(counted), *found.groupdict().items())
+        frame.scope.variables["matches"] = Table(group for group in groups if group[1] is not None)
+    return found is not None
+
+
 def _binary(_: Shell, frame: Run, operator: str) -> None:
     right, left = frame.values.pop(), frame.values.pop()
     if right is NOTHING:
@@ -139,12 +149,7 @@ def _binary(_: Shell, frame: Run, operator: str) -> None:
     if left is NOTHING:
         left = Array() if operator.endswith(("contains", "split", "replace")) else None
     if operator.removeprefix("i").removeprefix("c") in ("match", "notmatch") and not isinstance(left, list):
-        found = operators.matched(left, right, operator.startswith("c"))
-        if found is not None:
-            groups: dict[Any, Any] = {**dict(enumerate(found.groups(), 1)), **found.groupdict()}
-            kept = [(0, found[0]), *((name, text) for name, text in groups.items() if text is not None)]
-            frame.scope.variables["matches"] = Table(kept)
-        frame.values.append((found is not None) is not operator.endswith("notmatch"))
+        frame.values.append(matches(frame, left, right, operator.startswith("c")) is not operator.endswith("notmatch"))
         return
     frame.values.append(operators.binary(operator, left, right))
 
@@ -212,7 +217,11 @@ def _member(shell: Shell, frame: Run, static: bool) -> None:
         return
     if not clusters.ask_for(shell, frame, of, name):
         value = members.get(of, name)
-        if value is None and shell.strict > 1 and (of is None or (isinstance(of, Thing | Table) and not of.has(name))):
+        lacks = value is None and isinstance(of, Thing | Table) and not of.has(name)
+        counted = name.lower() == "count" and (
+            isinstance(of, str | int) or (isinstance(of, Thing) and not of.has(name))
+        )
+        if (of is None or lacks or counted) and shell.strict > 1:
             raise Trouble("PropertyNotFoundStrict", f"The property '{name}' cannot be found on this object.")
         frame.values.append(value)
 
@@ -224,8 +233,10 @@ def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> No
     methods.method(shell, frame, of, name, given, static, text)
 
 
-def _index(_: Shell, frame: Run) -> None:
+def _index(shell: Shell, frame: Run) -> None:
     index, of = plain(frame.values.pop()), plain(frame.values.pop())
+    if isinstance(of, list) and isinstance(index, int) and not -len(of) <= index < len(of) and shell.strict > 2:
+        raise Trouble("Refused", "Set-StrictMode refuses an index beyond the array", "System.IndexOutOfRangeException")
     frame.values.append(members.at(of, index))
 
 

@@ -13,7 +13,7 @@ from typing import Any
 from failsim.shells.powershell import files, jobs, remote
 from failsim.shells.powershell.binding import cmdlet
 from failsim.shells.powershell.compiling import Compiler
-from failsim.shells.powershell.frames import Process, Stage, Then
+from failsim.shells.powershell.frames import Process, Stage, Then, copied
 from failsim.shells.powershell.parameters import bind_parameters
 from failsim.shells.powershell.programs import pass_over
 from failsim.shells.powershell.reading import read
@@ -98,13 +98,13 @@ def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
     found = stage.given.get("ScriptBlock")
     if "FilePath" in stage.given:
         found = script(shell, text_of(stage.given["FilePath"]), stage.call.line, ".ps1")
-    if not isinstance(found, Block):
+    if not isinstance(found, Block) or {"InitializationScript", "InputObject"} & stage.given.keys():
         pass_over(shell, stage.call.text, "the script that it runs is not followed", stage.call.line)
         return
     given = stage.given.get("ArgumentList")
     output = jobs.begin(shell, stage)
     scope = remote.apart(shell)
-    bind_parameters(scope, found.code, [] if given is None else list(each(given)), {})
+    bind_parameters(scope, found.code, [] if given is None else copied(each(given), {}), {})
     process = Process()
     process.environment.update(shell.process.environment)
     remote.run_in(shell, process, found.code, scope, output, "job")

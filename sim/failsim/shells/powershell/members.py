@@ -203,8 +203,7 @@ def put(of: Any, name: str, value: Any) -> None:
         case Thing() if of.has(name):
             of.put(name, value)
         case list():
-            for item in of:
-                put(item, name, value)
+            raise Trouble("Refused", f"{name} cannot be set on an array; 'foreach' sets it on each element")
         case Unknown():
             """What belongs to the process, such as the title of its window."""
         case _:

@@ -42,6 +42,8 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
     if isinstance(of, Block) and low in ("invoke", "invokereturnasis"):
         _invoke(shell, frame, "value", of, given)
     elif isinstance(of, list) and low in ("where", "foreach") and given and isinstance(given[0], Block):
+        if len(given) > 1:
+            raise Trouble("NotFollowed", f"{name}() with more than a block is not followed")
         _invoke(shell, frame, low, given[0], list(of))
     elif (
         static and isinstance(of, Kind) and text_of(of).lower().endswith("diagnostics.stopwatch") and low == "startnew"
@@ -76,8 +78,8 @@ def _of_function(shell: Shell, name: str, given: list[Any]) -> Any:
     """`$PSCmdlet.ShouldProcess(...)`: yes, unless -WhatIf was given; whoever is asked says yes. Raises Trouble."""
     if name in ("shouldprocess", "shouldcontinue"):
         return not truth(shell.variable("whatifpreference"))
-    if name == "throwterminatingerror":
-        raise Trouble("RuntimeException", text_of(given[0]) if given else "")
+    if name in ("throwterminatingerror", "writeerror", "writeobject"):
+        raise Trouble("NotFollowed", "that method is not followed; 'throw', Write-Error and Write-Output are")
     return NOTHING
 
 

@@ -9,7 +9,7 @@ import functools
 from collections.abc import Callable
 from typing import Any
 
-from failsim.shells.powershell import calls, members, operators, values
+from failsim.shells.powershell import calls, members, operators
 from failsim.shells.powershell.binding import BINDING, arguments, cmdlet
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
@@ -33,12 +33,14 @@ from failsim.shells.powershell.values import (
 
 def _begin_for_each(shell: Shell, stage: Stage) -> None:
     given = stage.given
+    for name in sorted(given.keys() & {"Parallel", "RemainingScripts", "InputObject"}):
+        raise Trouble("NotFollowed", f"-{name} of ForEach-Object is not followed")
     blocks = each(given.pop("Process", None)) if given.get("Process") is not None else []
     if len(blocks) > 1 and "Begin" not in given:
         given["Begin"] = blocks.pop(0)
         if len(blocks) > 1 and "End" not in given:
             given["End"] = blocks.pop()
-    given["Process"] = blocks[0] if blocks else None
+    given["Process"] = blocks[0] if blocks else given.get("MemberName")
     if isinstance(given.get("Begin"), Block):
         shell.call_block(given["Begin"], NOTHING, stage.out)
 
@@ -52,7 +54,7 @@ def _for_each(shell: Shell, stage: Stage, item: Any) -> None:
         if isinstance(item, Thing) and not item.has(name) and name.lower().startswith(calls.ACTS):
             shell.pass_over(stage.call.line, stage.call.text, f"what {name}() of {item.kind} does is not followed")
         elif (isinstance(item, Thing | Table) and item.has(name)) or members.get(item, name) is not None:
-            shell.write([members.get(item, name)], stage.out)
+            shell.write(each(members.get(item, name)), stage.out)
         elif isinstance(item, Thing):
             shell.write([None], stage.out)
         else:
@@ -95,6 +97,8 @@ def _begin_where(shell: Shell, stage: Stage) -> None:
     for kind, name, value, _ in arguments(shell, stage.call):
         if kind == "value" or (kind == "named" and name.lower() in ("property", "value", "filterscript")):
             loose.append(value)
+        elif name.lower() in ("inputobject", "not"):
+            raise Trouble("NotFollowed", f"-{name} of Where-Object is not followed")
         elif name.lower() in _TESTS:
             test = name.lower()
             loose += [value] if kind == "named" else []
@@ -171,20 +175,32 @@ def _end_select(shell: Shell, stage: Stage) -> None:
         items = items[: len(items) - skip][-convert("int", given["Last"]) :] if convert("int", given["Last"]) else []
     elif "Skip" in given:
         items = items[convert("int", given["Skip"]) :]
-    if given.get("Unique"):
-        unique: list[Any] = []
-        for item in items:
-            if not any(_same(item, known) for known in unique):
-                unique.append(item)
-        items = unique
     if "First" in given:
-        items = items[: convert("int", given["First"])]
+        first = convert("int", given["First"])
+        items = [*stage.kept[: min(first, len(stage.kept) - len(items))], *items] if "Last" in given else items[:first]
+    if given.get("Unique"):
+        chosen: list[Any] = []
+        shell.frames.append(Then("unique", [stage, chosen, stage.out]))
+        stage.out = chosen
     _selected(shell, stage, items)
 
 
-def _same(one: Any, other: Any) -> bool:
+def _unique_then(shell: Shell, stage: Stage, chosen: list[Any], out: Any) -> None:
+    """`-Unique` compares what was selected."""
+    stage.out = out
+    shell.write(
+        [
+            item
+            for at, item in enumerate(chosen)
+            if not any(_same(item, one, whole="Property" in stage.given) for one in chosen[:at])
+        ],
+        out,
+    )
+
+
+def _same(one: Any, other: Any, *, whole: bool) -> bool:
     if isinstance(one, Thing) and isinstance(other, Thing):
-        return one.text == other.text
+        return text_of(one) == text_of(other) if whole else one.text == other.text
     return type(one) is type(other) and operators.equal(one, other, True)
 
 
@@ -226,7 +242,7 @@ def _with_properties(shell: Shell, item: Any, wanted: list[Any]) -> Thing:
             if isinstance(what, Block):
                 found: list[Any] = []
                 shell.frames.append(Then("property", [made, text_of(label), found]))
-                shell.call_block(what, item, found)
+                shell.call_block(what, item, found, own=True)
             continue
         typed = text_of(name)
         if "*" in typed and isinstance(item, Thing):
@@ -242,48 +258,13 @@ def _property_then(_: Shell, made: Thing, name: str, found: list[Any]) -> None:
     made.put(name, None if not found else found[0] if len(found) == 1 else Array(found))
 
 
-def _end_sort(shell: Shell, stage: Stage) -> None:
-    wanted = each(stage.given["Property"]) if stage.given.get("Property") is not None else []
-    descending = bool(stage.given.get("Descending"))
-
-    def compare(one: Any, other: Any) -> int:
-        for name in wanted or [None]:
-            down = descending
-            if isinstance(name, Table):
-                down = truth(name.get("Descending")) or descending
-                name = name.get("Expression")
-            left, right = (item if name is None else _sort_value(item, name) for item in (one, other))
-            found = _order_any(left, right)
-            if found:
-                return -found if down else found
-        return 0
-
-    items = sorted(stage.kept, key=functools.cmp_to_key(compare))
-    if stage.given.get("Unique"):
-        items = [item for place, item in enumerate(items) if not place or compare(items[place - 1], item)]
-    shell.write(items, stage.out)
-
-
-def _sort_value(item: Any, name: Any) -> Any:
-    if isinstance(name, Block):
-        # `{ $_.Name }` and its like: the last word names the property.
-        return members.get(item, name.text.strip().rpartition(".")[2])
-    return members.get(item, text_of(name))
-
-
-def _order_any(one: Any, other: Any) -> int:
-    try:
-        return operators.order(one, other)
-    except Trouble:
-        return operators.order_texts(values.within(one), values.within(other))
-
-
 def _end_measure(shell: Shell, stage: Stage) -> None:
     name = stage.given.get("Property")
     items = [members.get(item, text_of(name)) for item in stage.kept] if name is not None else stage.kept
+    items = [item for item in items if item is not None]
     result: list[tuple[str, Any]] = [("Count", len(items))]
     if any(stage.given.get(each) for each in ("Sum", "Average", "Maximum", "Minimum")):
-        numbers = [as_number(item) for item in items if item is not None]
+        numbers = [as_number(item) for item in items]
         result += [
             ("Average", sum(numbers) / len(numbers) if numbers and stage.given.get("Average") else None),
             ("Sum", float(sum(numbers)) if stage.given.get("Sum") else None),
@@ -291,41 +272,6 @@ def _end_measure(shell: Shell, stage: Stage) -> None:
             ("Minimum", min(numbers) if numbers and stage.given.get("Minimum") else None),
         ]
     shell.write([Thing("Microsoft.PowerShell.Commands.GenericMeasureInfo", result)], stage.out)
-
-
-def _end_group(shell: Shell, stage: Stage) -> None:
-    name = stage.given.get("Property")
-    found: dict[str, list[Any]] = {}
-    for item in stage.kept:
-        value = item if name is None else _sort_value(item, name)
-        found.setdefault(text_of(value), []).append(item)
-    if stage.given.get("AsHashTable"):
-        shell.write([Table((key, Array(items)) for key, items in found.items())], stage.out)
-        return
-    kind = "Microsoft.PowerShell.Commands.GroupInfo"
-    shell.write(
-        [Thing(kind, (("Count", len(items)), ("Name", key), ("Group", Array(items)))) for key, items in found.items()],
-        stage.out,
-    )
-
-
-def _end_compare(shell: Shell, stage: Stage) -> None:
-    """`Compare-Object`: what only one side has."""
-    name = stage.given.get("Property")
-    one, other = (each(stage.given.get(side)) for side in ("ReferenceObject", "DifferenceObject"))
-
-    def key(item: Any) -> str:
-        return (
-            text_of(item)
-            if name is None
-            else " ".join(text_of(members.get(item, text_of(each_name))) for each_name in each(name))
-        )
-
-    here, there = {key(item) for item in one}, {key(item) for item in other}
-    found = [(item, "=>") for item in other if key(item) not in here] + [
-        (item, "<=") for item in one if key(item) not in there
-    ]
-    shell.write([Thing(CUSTOM, (("InputObject", item), ("SideIndicator", side))) for item, side in found], stage.out)
 
 
 CMDLETS = (
@@ -342,15 +288,7 @@ CMDLETS = (
         "Unique Wait",
         "Property",
     ),
-    cmdlet("Sort-Object", "Property InputObject Culture Top", "Descending Unique CaseSensitive Stable", "Property"),
     cmdlet("Measure-Object", "Property InputObject", "Sum Average Maximum Minimum Line Word Character", "Property"),
-    cmdlet("Group-Object", "Property InputObject", "NoElement AsHashTable AsString", "Property"),
-    cmdlet(
-        "Compare-Object",
-        "ReferenceObject DifferenceObject Property SyncWindow",
-        "IncludeEqual ExcludeDifferent PassThru",
-        "ReferenceObject DifferenceObject",
-    ),
 )
 BEGIN: dict[str, Callable[[Shell, Stage], None]] = {"ForEach-Object": _begin_for_each, "Where-Object": _begin_where}
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
@@ -362,9 +300,6 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
 FINISH: dict[str, Callable[[Shell, Stage], None]] = {
     "ForEach-Object": _end_for_each,
     "Select-Object": _end_select,
-    "Sort-Object": _end_sort,
     "Measure-Object": _end_measure,
-    "Group-Object": _end_group,
-    "Compare-Object": _end_compare,
 }
-THEN: dict[str, Callable[..., None]] = {"where": _where_then, "property": _property_then}
+THEN: dict[str, Callable[..., None]] = {"where": _where_then, "property": _property_then, "unique": _unique_then}

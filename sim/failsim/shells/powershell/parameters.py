@@ -5,11 +5,18 @@ Sources:  about_Functions_Advanced_Parameters, about_Functions.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from failsim.shells.powershell.compiling import Code, Parameter
 from failsim.shells.powershell.frames import Scope
 from failsim.shells.powershell.values import NOTHING, Array, Switch, Trouble, convert, text_of
+
+
+class Typed(NamedTuple):
+    """A number among the arguments, as it is written: a `[string]` gets `1.10`, not 1.1."""
+
+    value: Any
+    text: str
 
 
 def converted(kind: str, value: Any) -> Any:
@@ -17,25 +24,36 @@ def converted(kind: str, value: Any) -> Any:
     return convert(kind, None if value is NOTHING else value)
 
 
+def refused(why: str) -> Trouble:
+    """PowerShell does not call a function so."""
+    return Trouble("Refused", why, "System.Management.Automation.ParameterBindingException")
+
+
 def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str, Any]) -> list[Parameter]:
     """Give a function's parameters their values; answers with those that were given one. Raises Trouble."""
     bound = []
+    placed = any(each.position is not None for each in code.parameters)
     for parameter in sorted(code.parameters, key=lambda each: (each.position is None, each.position)):
         name = parameter.name.lower()
         switch = parameter.kind.lower() in ("switch", "switchparameter", "system.management.automation.switchparameter")
-        if name in named or (loose and not switch):
+        if name in named or (loose and not switch and not (placed and parameter.position is None)):
+            value = named[name] if name in named else loose.pop(0)
+            kind = parameter.kind.lower().removeprefix("system.")
+            if isinstance(value, Typed):
+                value = value.text if kind == "string" else value.value
+            if (kind == "bool" and isinstance(value, str | None)) or (
+                kind == "string" and code.bound and isinstance(value, list)
+            ):
+                raise refused(f"what is given for -{parameter.name} is no [{kind}]")
+            scope.variables[name] = fitting(parameter, value)
             bound.append(parameter)
-        if name in named:
-            scope.variables[name] = fitting(parameter, named[name])
-            scope.kinds[name] = parameter.kind
-        elif loose and not switch:
-            scope.variables[name] = fitting(parameter, loose.pop(0))
         elif switch:
             scope.variables[name] = Switch(False)
         if parameter.kind and not switch:
             scope.kinds[name] = parameter.kind
         if not parameter.kind:
             scope.kinds.pop(name, None)
+    loose = [each.value if isinstance(each, Typed) else each for each in loose]
     if loose and code.bound:
         text = f"A positional parameter cannot be found that accepts argument '{text_of(loose[0])}'."
         raise Trouble("PositionalParameterNotFound", text, "System.Management.Automation.ParameterBindingException")
@@ -50,6 +68,8 @@ def fitting(parameter: Parameter, value: Any) -> Any:
     try:
         return converted(parameter.kind, value)
     except Trouble as trouble:
+        if trouble.name == "TypeNotFound":
+            return value
         text = f"Cannot process argument transformation on parameter '{parameter.name}'. {trouble.text}"
         kind = "System.Management.Automation.ParameterBindingArgumentTransformationException"
         raise Trouble("ParameterArgumentTransformationError", text, kind) from None

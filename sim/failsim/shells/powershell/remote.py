@@ -14,7 +14,7 @@ from failsim.shells.machine import Look
 from failsim.shells.powershell import jobs
 from failsim.shells.powershell.binding import arguments, cmdlet
 from failsim.shells.powershell.compiling import Code
-from failsim.shells.powershell.frames import Pipe, Process, Run, Scope, Stage, Then
+from failsim.shells.powershell.frames import Pipe, Process, Run, Scope, Stage, Then, copied
 from failsim.shells.powershell.parameters import bind_parameters
 from failsim.shells.powershell.programs import pass_over
 from failsim.shells.powershell.state import Shell
@@ -167,12 +167,12 @@ def _reach(node: str) -> Look:
 
 
 def apart(shell: Shell) -> Scope:
-    """The scope of a block that runs elsewhere: it knows the variables of the script as `$using:NAME`."""
+    """The scope of a block that runs elsewhere: it has copies of the variables of the script as `$using:NAME`."""
     scope = Scope(None)
     outer: Scope | None = shell.run_frame().scope
     while outer is not None:
         for name, value in outer.variables.items():
-            scope.variables.setdefault(f"using:{name}", value)
+            scope.variables.setdefault(f"using:{name}", copied(value, {}))
         outer = outer.outer
     return scope
 
@@ -191,7 +191,7 @@ def _remote_then(shell: Shell, stage: Stage, block: Block, given: list[Any], nod
     anew = {parameter.name.lower() for parameter in block.code.parameters}
     kept = {name: value for name, value in scope.variables.items() if not (name in anew or name.startswith("using:"))}
     scope.variables = kept | apart(shell).variables
-    bind_parameters(scope, block.code, list(given), {})
+    bind_parameters(scope, block.code, copied(given, {}), {})
     run_in(shell, process, block.code, scope, stage.out, shell.preference(stage.action)).node = node
 
 

@@ -28,7 +28,10 @@ UNKNOWN = {
     ),
     "MissingMandatoryParameter": "a parameter has no value",
     "CommandNotFoundException": "that function is not known there: it is defined further down, or on another machine",
-    "ParameterArgumentValidationError": "the function refuses what it is given",
+    **dict.fromkeys(
+        ("ParameterArgumentValidationError", "ParameterArgumentTransformationError"), "it refuses what it is given"
+    ),
+    **dict.fromkeys(("Refused", "NotFollowed"), ""),  # their texts say it
     "VariableNotWritable": "that variable is read-only; give it another name",
     "VariableIsUndefined": "Set-StrictMode refuses a variable that is not set",
     "PropertyNotFoundStrict": "Set-StrictMode refuses a property that is not there",
@@ -114,7 +117,7 @@ class Running(Shell):
             self.leave(("error", self.record(trouble), False))
             return
         text = self._typed() or f"line {self.line()}"
-        told = PassOver(self.line(), text, UNKNOWN[trouble.name])
+        told = PassOver(self.line(), text, UNKNOWN[trouble.name] or trouble.text)
         self.frames.append(Then("fail", [trouble.name, trouble.text, trouble.kind], told))
 
     def _meet_unclear(self, unknown: Unknown) -> None:

@@ -5,12 +5,13 @@ Sources:  the page of each (Microsoft.PowerShell.Utility).
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.machine import Clock, Pause
 from failsim.shells.powershell import programs
-from failsim.shells.powershell.binding import BINDING, arguments, cmdlet
+from failsim.shells.powershell.binding import BINDING, COMMON, arguments, cmdlet
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.members import get
 from failsim.shells.powershell.state import Shell
@@ -43,11 +44,14 @@ def _write_output(shell: Shell, stage: Stage, item: Any) -> None:
 
 def _begin_output(shell: Shell, stage: Stage) -> None:
     """Every word behind `Write-Output` and `Write-Host` counts."""
+    given = list(arguments(shell, stage.call))
+    names = ["", *(name.lower() if kind == "parameter" else "" for kind, name, _, _ in given)]
     loose = [
         value
-        for kind, name, value, _ in arguments(shell, stage.call)
-        if kind == "value" or name.lower() in ("inputobject", "object")
+        for (kind, name, value, _), before in zip(given, names, strict=False)
+        if (kind == "value" and before not in COMMON) or (kind == "named" and name.lower() == "inputobject")
     ]
+    loose = [Array(loose)] if "noenumerate" in names else loose
     stage.given = {"InputObject": Array(loose[0] if len(loose) == 1 and isinstance(loose[0], list) else loose)}
 
 
@@ -71,7 +75,14 @@ def _write_host(shell: Shell, stage: Stage, item: Any) -> None:
 
 def _write_error(shell: Shell, stage: Stage, item: Any) -> None:
     text = text_of(stage.given.get("Message", stage.given.get("Exception", item)))
-    shell.complain(Trouble(text, text, "Microsoft.PowerShell.Commands.WriteErrorException"), stage.action)
+    name = text_of(stage.given.get("ErrorId", text))
+    shell.complain(Trouble(name, text, "Microsoft.PowerShell.Commands.WriteErrorException"), stage.action)
+
+
+def _write_warning(shell: Shell, stage: Stage, _: Any) -> None:
+    given = re.search(r"\s-(?:WarningAction|wa)\W+(\w+)", stage.call.text, re.IGNORECASE)
+    if (given[1] if given else text_of(shell.variable("warningpreference"))).lower() == "stop":
+        shell.complain(Trouble("ActionPreferenceStop", "A warning stops the command."), "stop")
 
 
 def _sleep(shell: Shell, stage: Stage, _: Any) -> None:
@@ -162,6 +173,7 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     "Write-Output": _write_output,
     "Write-Host": _write_host,
     "Write-Error": _write_error,
+    "Write-Warning": _write_warning,
     "Start-Sleep": _sleep,
     "Get-Date": _date,
     "New-TimeSpan": _new_span,

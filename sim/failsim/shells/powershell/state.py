@@ -166,10 +166,10 @@ class Shell:
         said = (
             ("Exception", thrown),
             ("FullyQualifiedErrorId", trouble.name),
-            ("TargetObject", None),
+            ("TargetObject", Unknown("depends on the TargetObject of an error, which is not known here")),
             ("ScriptStackTrace", f"at line {self.line()}"),
             ("InvocationInfo", Thing("InvocationInfo", (("ScriptLineNumber", self.line()),), "")),
-            ("CategoryInfo", Thing("ErrorCategoryInfo", (("Category", "NotSpecified"),), "")),
+            ("CategoryInfo", Thing("ErrorCategoryInfo", (), "")),
         )
         record = Thing("System.Management.Automation.ErrorRecord", said, trouble.text)
         for stage in (stage for frame in self.frames if type(frame) is Pipe for stage in frame.stages):
@@ -189,6 +189,10 @@ class Shell:
         self.remember(record)
         if self.preference(action) in ("silentlycontinue", "ignore", "0"):
             return
+        stages = [stage for frame in self.frames if type(frame) is Pipe for stage in frame.stages]
+        merging = [stage for stage in stages if stage.call is not None and stage.call.text.endswith(("2>&1", "*>&1"))]
+        if merging:
+            self.write([record], merging[-1].out)
         if self.node is not None:
             self.frames.append(Then("remote error", [record]))
         if not shown:
@@ -311,7 +315,7 @@ class Shell:
             return False
         for frame in reversed(self.frames):
             if type(frame) is Run:
-                if any(each[0] == "try" for each in frame.open):
+                if any(each[0] in ("try", "finally") for each in frame.open):
                     return False
                 if any(each[0] == "remote" for each in frame.open):
                     break
@@ -340,9 +344,11 @@ class Shell:
                 return self._environment(plain)
             if space in ("script", "global"):
                 scope = scope.root
+            elif space == "local":
+                return scope.variables.get(plain)
             elif space == "using":
                 plain = f"using:{plain}"
-            elif space not in ("local", "private", "variable"):
+            elif space not in ("private", "variable"):
                 return None
         else:
             plain = space

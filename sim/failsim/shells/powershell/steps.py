@@ -12,7 +12,7 @@ from failsim.shells.machine import PassOver
 from failsim.shells.powershell import computing, members, operators, values
 from failsim.shells.powershell.compiling import Code, Doubt, Parameter
 from failsim.shells.powershell.computing import decided, plain
-from failsim.shells.powershell.doubt import leave_out, only_makes
+from failsim.shells.powershell.doubt import Survey, leave_out, only_makes
 from failsim.shells.powershell.frames import Invocation, Pipe, Run, Stage, Then
 from failsim.shells.powershell.parameters import fitting
 from failsim.shells.powershell.state import Shell
@@ -106,6 +106,17 @@ def _leave_loop(_: Shell, frame: Run) -> None:
         pass
 
 
+def _well(shell: Shell, _: Run) -> None:
+    shell.well = True
+
+
+def _enumerate(shell: Shell, frame: Run, name: str, body: Doubt) -> None:
+    """A table or a list that is changed while a loop goes over it ends that loop with an error."""
+    grows = isinstance(shell.variable(name), values.Table | values.Growing)
+    if grows and name.lower() in Survey(shell, frame.scope).of(body).sets:
+        shell.pass_over(shell.line(), f"${name}", "a loop ends where it changes what it goes over; @(...) makes a copy")
+
+
 def _iterate(shell: Shell, frame: Run, nothing: bool, after: int, doubt: Doubt) -> None:
     """Begin with what a loop goes over; `nothing`: `$null` is worth a round."""
     over = frame.values.pop()
@@ -142,7 +153,7 @@ def _case(shell: Shell, frame: Run, flags: frozenset[str] | None, over: int, dou
     elif any(flag.startswith("w") for flag in flags):
         holds = operators.like(item, test, "casesensitive" in flags)
     elif any(flag.startswith("r") for flag in flags):
-        holds = operators.matched(item, test, "casesensitive" in flags) is not None
+        holds = computing.matches(frame, item, test, "casesensitive" in flags)
     else:
         one, other = values.text_of(item), values.text_of(test)
         holds = one == other if "casesensitive" in flags else one.lower() == other.lower()
@@ -234,12 +245,20 @@ def _throw(shell: Shell, frame: Run, again: bool) -> None:
     shell.leave(("error", shell.record(trouble), True, shell.line()))
 
 
+_TOLD_APART = ("itemnotfoundexception", "psargumentexception", "unauthorizedaccessexception", "securityexception")
+"""The errors that have their own type here; which others derive from a type, or hold one of it, is not modelled."""
+
+
 def _catch(shell: Shell, frame: Run, kinds: tuple[str, ...], other: int) -> None:
     record = frame.values[-1][1]
     thrown = record.get("Exception")
     if kinds and not any(members.is_error(thrown, kind) for kind in kinds):
         frame.at = other
+        for kind in kinds:
+            if not kind.lower().endswith(_TOLD_APART):
+                shell.pass_over(shell.line(), f"catch [{kind}]", f"whether it takes this is not known: {record.text}")
         return
+    shell.well = False
     frame.values.pop()
     shell.remember(record)
     had = "_" in frame.scope.variables, frame.scope.variables.get("_")
@@ -264,6 +283,6 @@ STEPS: dict[str, Callable[..., None]] = {
     "collected": _collected, "open": _open, "close": _close, "leave loop": _leave_loop, "iterate": _iterate,
     "next": _next, "case": _case, "no case": _no_case, "function": _function, "command": _command, "run": _run,
     "break": _break, "continue": _continue, "return": _return, "exit": _exit, "throw": _throw, "catch": _catch,
-    "throw again": _throw_again, "go on leaving": _go_on_leaving,
+    "throw again": _throw_again, "go on leaving": _go_on_leaving, "well": _well, "enumerate": _enumerate,
 }  # fmt: skip
 """What each step of a code does."""

@@ -112,7 +112,8 @@ def _end_to_json(shell: Shell, stage: Stage) -> None:
         shell.write([unknown or depth], stage.out)
         return
     found = [_as_json(one, depth) for one in stage.kept]
-    said = json.dumps(found[0] if len(found) == 1 else found, indent=None if stage.given.get("Compress") else 4)
+    whole = found[0] if len(found) == 1 else found
+    said = json.dumps(whole, separators=(",", ":")) if stage.given.get("Compress") else json.dumps(whole, indent=4)
     shell.write([said], stage.out)
 
 

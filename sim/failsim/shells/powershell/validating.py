@@ -14,6 +14,7 @@ from failsim.shells.powershell import evaluated
 from failsim.shells.powershell.binding import BINDING
 from failsim.shells.powershell.compiling import Parameter
 from failsim.shells.powershell.frames import Then
+from failsim.shells.powershell.parameters import refused
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Assumed, Trouble, Unknown, each, truth
 
@@ -35,13 +36,23 @@ _ATTRIBUTE = re.compile(
 
 def validate(shell: Shell, parameter: Parameter, value: Any, line: int) -> None:
     """Have a value looked at before whatever is on the frames runs. Raises Trouble."""
+    said = "".join(parameter.attributes).lower()
+    items = each(value)
+    empty = value is None or (parameter.kind and (not items or any(one == "" for one in items)))
+    if parameter.mandatory and empty and "[allow" not in said:
+        raise refused(f"-{parameter.name} is mandatory, and what is given for it is empty")
+    if value == [] and "notnullorempty" in said:
+        raise refused(f"what is given for -{parameter.name} is empty")
+    count = re.search(r"validatecount\(\s*(\d{1,9})\s*,\s*(\d{1,9})", said)
+    if count is not None and not int(count[1]) <= len(items) <= int(count[2]):
+        raise refused(f"-{parameter.name} takes {count[1]} to {count[2]} values")
     for found in filter(None, map(_ATTRIBUTE.fullmatch, parameter.attributes)):
         block = evaluated.block(_HOLDS[found[1].lower()].replace("GIVEN", found[2].strip()), line)
-        for item in each(value):
+        for item in items:
             if type(item) not in (Unknown, Assumed):
-                said: list[Any] = []
-                shell.frames.append(Then("validated", [parameter.name, said]))
-                shell.call_block(block, item, said, own=True)
+                holds: list[Any] = []
+                shell.frames.append(Then("validated", [parameter.name, holds]))
+                shell.call_block(block, item, holds, own=True)
 
 
 def _validated_then(_: Shell, name: str, said: list[Any]) -> None:

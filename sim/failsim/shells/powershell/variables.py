@@ -44,10 +44,16 @@ def _new_object(shell: Shell, stage: Stage, _: Any) -> None:
 def _add_member(shell: Shell, stage: Stage, item: Any) -> None:
     to = stage.given.get("InputObject") if item is NOTHING else item
     name = stage.given.get("NotePropertyName", stage.given.get("Name"))
-    more = stage.given.get("NotePropertyMembers")
+    value, kind = stage.given.get("NotePropertyValue", stage.given.get("Value")), stage.given.get("MemberType")
+    more = kind if isinstance(kind, Table) else stage.given.get("NotePropertyMembers")
+    if isinstance(kind, str) and kind.lower() != "noteproperty":
+        short = "Value" not in stage.given  # `Add-Member NAME VALUE`
+        name, value = (kind, name) if short else (name, Unknown(f"depends on a {kind}, which is not followed"))
     if isinstance(to, Thing):
-        if name is not None:
-            to.put(text_of(name), stage.given.get("NotePropertyValue", stage.given.get("Value")))
+        if name is not None and to.has(text_of(name)) and not stage.given.get("Force"):
+            shell.complain(Trouble("MemberAlreadyExists", f"A member '{text_of(name)}' already exists."), stage.action)
+        elif name is not None:
+            to.put(text_of(name), value)
         for key, value in more.pairs() if isinstance(more, Table) else ():
             to.put(text_of(key), value)
     if stage.given.get("PassThru"):
@@ -57,6 +63,11 @@ def _add_member(shell: Shell, stage: Stage, item: Any) -> None:
 def _set_variable(shell: Shell, stage: Stage, item: Any) -> None:
     value = stage.given.get("Value", None if item is NOTHING else item)
     name, scope = text_of(stage.given.get("Name")).lower(), _scope(shell, stage)
+    if stage.given.get("WhatIf"):
+        return
+    if stage.does == "New-Variable" and name in scope.variables and not stage.given.get("Force"):
+        shell.complain(Trouble("VariableAlreadyExists", f"A variable with name '{name}' already exists."), stage.action)
+        return
     if stage.given.get("Force"):
         scope.variables.pop(f"*constant {name}", None)
     if scope is shell.run_frame().scope:
@@ -77,7 +88,7 @@ def _scope(shell: Shell, stage: Stage) -> Scope:
 
 def _strict_mode(shell: Shell, stage: Stage, _: Any) -> None:
     given = next((text_of(value) for _, _, value, _ in arguments(shell, stage.call) if value is not None), "")
-    shell.run_frame().scope.variables["*strict"] = {"": 0, "1": 1}.get(given[:1], 2)
+    shell.run_frame().scope.variables["*strict"] = {"": 0, "1": 1, "2": 2}.get(given[:1], 3)
 
 
 def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
@@ -87,7 +98,10 @@ def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
         return
     value = shell.variable(name, _scope(shell, stage))
     if value is None and shell.run_frame().scope.holder(name.lower()) is None:
-        shell.complain(Trouble("VariableNotFound", f"Cannot find a variable with the name '{name}'."), stage.action)
+        text = f"Cannot find a variable with the name '{name}'."
+        shell.complain(
+            Trouble("VariableNotFound", text, "System.Management.Automation.ItemNotFoundException"), stage.action
+        )
         return
     shell.write(
         [value if stage.given.get("ValueOnly") else Thing("PSVariable", (("Name", name), ("Value", value)))], stage.out

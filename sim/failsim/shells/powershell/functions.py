@@ -1,0 +1,166 @@
+"""A function, a block or a script as a command: its arguments, what it refuses, and the objects that come to it.
+
+Sources:  about_Functions, about_Functions_Advanced_Parameters, about_Scopes; recorded answers of the shell.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from failsim.shells.powershell.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, defaults
+from failsim.shells.powershell.frames import Scope, Stage
+from failsim.shells.powershell.parameters import Typed, bind_parameters, fitting, refused
+from failsim.shells.powershell.state import Shell
+from failsim.shells.powershell.validating import validate
+from failsim.shells.powershell.values import (
+    NOTHING,
+    Array,
+    Dashed,
+    Switch,
+    Table,
+    Thing,
+    Trouble,
+    truth,
+)
+
+
+def begin(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
+    """Give it its arguments, and run its `begin`. Raises Trouble."""
+    stage.does, stage.where = "function", code
+    outer = shell.run_frame().scope
+    same = stage.call.operator == "."
+    scope = stage.scope = outer if same else Scope(outer)
+    loose, named = _given_to(shell, stage, code)
+    bound = []
+    if not same or code.parameters:
+        bound = bind_parameters(scope, code, loose, named)
+        scope.variables |= {_PREFERENCES[name]: value for name, value in _common(named) if name in _PREFERENCES}
+        if truth(named.get("Verbose")):
+            scope.variables["verbosepreference"] = "Continue"
+        mandatory = [
+            parameter.name
+            for parameter in code.parameters
+            if parameter.mandatory
+            and parameter.name.lower() not in scope.variables
+            and not (piped and (parameter.piped or parameter.piped_by_name))
+        ]
+        if mandatory:
+            text = f"Cannot process command because of one or more missing mandatory parameters: {' '.join(mandatory)}."
+            raise Trouble("MissingMandatoryParameter", text, BINDING)
+        scope.variables["psboundparameters"] = Table((each.name, scope.variables[each.name.lower()]) for each in bound)
+        scope.variables["psboundparameters"].items |= Table(_common(named)).items
+    if (
+        piped
+        and code.bound
+        and not any(each.piped or each.piped_by_name for each in code.parameters if each not in bound)
+    ):
+        raise refused("the function has no parameter left that takes what is piped to it")
+    if piped:
+        stage.kept.append([])
+    if "process" in code.named or "begin" in code.named:
+        # Defaults are set by the steps before the blocks.
+        if "begin" in code.named:
+            shell.call(code.named["begin"], scope, stage.out)
+        shell.call(code, scope, stage.out)
+    for parameter in bound:
+        validate(shell, parameter, scope.variables[parameter.name.lower()], stage.call.line)
+
+
+_PREFERENCES = {
+    "ErrorAction": "erroractionpreference",
+    "WhatIf": "whatifpreference",
+    "WarningAction": "warningpreference",
+}
+"""The variables that common parameters set within a function."""
+
+
+def _common(named: dict[str, Any]) -> list[tuple[str, Any]]:
+    """The common parameters among those that were given: they have capitals."""
+    return [(name, value) for name, value in named.items() if name != name.lower()]
+
+
+def _given_to(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[str, Any]]:
+    """What stands behind a function's name: by position, and by the names of its parameters. Raises Trouble."""
+    loose: list[Any] = []
+    named: dict[str, Any] = {}
+    rest = list(arguments(shell, stage.call))
+    while rest:
+        kind, name, value, written = rest.pop(0)
+        if kind in ("value", "rest"):
+            loose.append(name if kind == "rest" else value if written is None else Typed(value, written))
+            continue
+        parameter = _parameter_of(code, name)
+        if parameter is None:
+            common = (COMMON | COMMON_SWITCHES).get(name.lower())
+            if code.bound and common is not None:
+                if kind == "parameter":
+                    value = rest.pop(0)[2] if name.lower() in COMMON and rest else True
+                named[common] = value
+                continue
+            if code.bound:
+                text = f"A parameter cannot be found that matches parameter name '{name}'."
+                raise Trouble("NamedParameterNotFound", text, BINDING)
+            loose += [Dashed(f"-{name}")] if kind == "parameter" else [Dashed(f"-{name}:"), value]
+            continue
+        switch = parameter.kind.lower() in ("switch", "switchparameter")
+        if kind == "parameter" and switch:
+            value = Switch(True)
+        elif kind == "parameter":
+            if not rest or rest[0][0] != "value":
+                raise Trouble("MissingArgument", f"Missing an argument for parameter '{parameter.name}'.", BINDING)
+            _, _, value, written = rest.pop(0)
+        if parameter.name.lower() in named:
+            raise refused(f"-{parameter.name} is given twice")
+        named[parameter.name.lower()] = value if written is None else Typed(value, written)
+    if code.bound and not loose and isinstance(stage.call.name, str):
+        named = dict(defaults(shell, stage.call.name)) | named
+    return loose, named
+
+
+def _parameter_of(code: Any, name: str) -> Any:
+    low = name.lower()
+    exact = [each for each in code.parameters if low in (each.name.lower(), *each.aliases)]
+    begun = exact or [each for each in code.parameters if each.name.lower().startswith(low)]
+    if len(begun) > 1:
+        raise refused(f"-{name} may be -{begun[0].name} or -{begun[1].name}")
+    return begun[0] if begun else None
+
+
+def take(shell: Shell, stage: Stage, item: Any) -> None:
+    """An object comes to it; NOTHING: it runs by itself. Raises Trouble."""
+    code, scope = stage.where, stage.scope
+    assert code is not None
+    assert scope is not None
+    bound = []
+    if item is not NOTHING:
+        scope.variables |= {**stage.given, "_": item}  # what the object before has set has its default again
+        for parameter in code.parameters:
+            names = (parameter.name, *parameter.aliases) if parameter.piped_by_name and isinstance(item, Thing) else ()
+            name = next((name for name in names if item.has(name)), None)
+            if name is not None or parameter.piped:
+                stage.given.setdefault(parameter.name.lower(), scope.variables.get(parameter.name.lower()))
+                scope.variables[parameter.name.lower()] = fitting(parameter, item if name is None else item.get(name))
+                bound.append(parameter)
+    if "process" in code.named:
+        shell.call(code.named["process"], scope, stage.out)
+    elif item is NOTHING:
+        if "end" not in code.named:
+            shell.call(code, scope, stage.out)
+    elif stage.kept:
+        stage.kept[0].append(item)
+    for parameter in bound:
+        validate(shell, parameter, scope.variables[parameter.name.lower()], stage.call.line)
+
+
+def finish(shell: Shell, stage: Stage) -> None:
+    """No more objects come."""
+    code, scope = stage.where, stage.scope
+    assert code is not None
+    assert scope is not None
+    if "end" in code.named:
+        shell.call(code.named["end"], scope, stage.out)
+    elif stage.kept and "process" not in code.named:
+        scope.variables["input"] = Array(stage.kept[0])
+        if any(parameter.piped for parameter in code.parameters) or not stage.kept[0]:
+            scope.variables.setdefault("_", None)
+        shell.call(code, scope, stage.out)
