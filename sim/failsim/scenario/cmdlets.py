@@ -81,7 +81,7 @@ _TABLE: tuple[tuple[str, ...], ...] = (
     ("Sort-Object", "Property", "", "Property"),
     (
         "Set-ItemProperty",
-        "Path LiteralPath Name Value Type +PropertyType +InputObject",
+        "Path LiteralPath Name Value Type +InputObject",
         "Force +PassThru",
         "Path Name Value",
     ),

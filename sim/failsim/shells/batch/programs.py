@@ -61,12 +61,16 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
     path = marks.plain(shell.look("path") or "")
     if tool in PROGRAMS and "\\" not in words[0].text and "system32" not in path.lower():
         return shell.pass_over(line, text, f"it is not found, as PATH is '{path}'; give that variable another name", 1)
+    if tool == "sc" and words[-1].text.lower() == "cluster service":
+        return shell.pass_over(line, text, "sc knows that service as clussvc, not by the name that is shown", 1060)
     if tool in ("cmd", "powershell") and "\\syswow64\\" in words[0].text.lower():
         return shell.pass_over(line, text, BITS_32)
     if tool in PROGRAMS:
         return _known(shell, text, words, line)
     if tool in STARTERS:
         return STARTERS[tool](shell, text, words[1:], line)
+    if tool == "find" and '"' not in text:
+        return shell.pass_over(line, text, 'find refuses a text without quotes; find "TEXT" would be right', 2)
     if tool in FILTERS:
         shell.status, output = FILTERS[tool](shell, [word.text for word in split(marked)[1:]])
         return shell.say(output, line, text) if output else None

@@ -5,9 +5,11 @@ Assumed:  whoever runs the file answers its questions with yes.
 
 from __future__ import annotations
 
+import re
+
 from failsim.scenario.command import CANCELLED, UNANSWERED, CompareKeys, QueryKey
 from failsim.shells.batch import commands, doubt, expanding, loops, marks, parsing
-from failsim.shells.batch.parsing import Block, For, If, Joined, Node, Plain, Redirect
+from failsim.shells.batch.parsing import Block, For, If, Joined, Node, Plain
 from failsim.shells.batch.state import (
     CONSOLE,
     NUL,
@@ -37,6 +39,9 @@ MOST_STEPS = 100_000
 MOST_ASKS = 5_000
 """So often may it ask: a loop that looks once a second gets through an hour."""
 
+
+_NO_FILE = re.compile(r"[*?]|\d:\d\d:|\d/\d\d?/\d|\A/dev/null")
+"""A wildcard, %time% or %date% in the name of a file."""
 
 _NO_ARGUMENTS = "the script was given no arguments; taken as empty"
 
@@ -132,6 +137,8 @@ class Batch(Shell):
             return self.pass_over(task.line, task.text, UNANSWERED, answer.status)
         self.status = answer.status if task.always is None else task.always
         output, where = answer.output, self.errors if answer.error else self.out
+        if output.endswith(": 4  RUNNING"):  # `sc query | find "STOP"` finds this
+            output += f"\n{'':32}(STOPPABLE, NOT_PAUSABLE, ACCEPTS_SHUTDOWN)"
         if task.asked is not None and answer.error in (None, NOT_THERE):
             output, where = self._found(task.asked, answer)
         if where != CONSOLE and output:
@@ -225,11 +232,11 @@ class Batch(Shell):
         match node:
             case Plain():
                 self.reached = node.line
-                if self._redirect(node.redirects, letters):
+                if self._redirect(node, letters):
                     return commands.run(self, self.expand(node.text, letters), node)
                 self.status = 1
-            case Block(commands=inner, redirects=redirects):
-                if self._redirect(redirects, letters):
+            case Block(commands=inner):
+                if self._redirect(node, letters):
                     self._in_turn("&", inner, letters)
             case Joined(by="|", commands=inner):
                 self._pipe_on(inner, letters, None)
@@ -247,12 +254,12 @@ class Batch(Shell):
         if inner:
             self.stack.append(Run(inner[0], letters))
 
-    def _redirect(self, redirects: tuple[Redirect, ...], letters: Letters) -> bool:
-        """Send output where it is to go until the command has ended; whether what it reads is there."""
-        if not redirects:
+    def _redirect(self, node: Plain | Block, letters: Letters) -> bool:
+        """Send output where it is to go until the command has ended; whether its files can be opened."""
+        if not node.redirects:
             return True
         self.stack.append(Restore(self.out, self.errors, self.read))
-        for each in redirects:
+        for each in node.redirects:
             target = marks.plain(self.expand(each.target, letters))
             if each.same is not None:
                 where = self.out if each.same == 1 else self.errors
@@ -260,6 +267,9 @@ class Batch(Shell):
                 where = NUL
             else:
                 where = f"file {target}"
+                if each.handle and (why := self._unopened(self.expand(each.target, letters))):
+                    doubt.leave_out(self, self.unknown(f"depends on '{target}', which cmd cannot open: {why}"), node)
+                    return False
             if each.handle == 0:
                 self.read = "" if where == NUL else self.content(target)
                 if self.read is None:
@@ -271,6 +281,12 @@ class Batch(Shell):
             if each.handle and where.startswith("file ") and not each.adds:
                 self.keep(target, "")
         return True
+
+    def _unopened(self, name: str) -> str:
+        """Why output cannot go into a file, so that its command does not run; empty: it can."""
+        if f"file {marks.plain(name)}".lower() in (self.out.lower(), self.errors.lower()):
+            return "it is open already; 2>&1 shares it"
+        return "no file is called so" if not name.strip('"') or _NO_FILE.search(marks.plain(name)) else ""
 
     def _pipe_on(self, inner: tuple[Node, ...], letters: Letters, before: Restore | None) -> None:
         """Run the first of what a pipe joins, with what the one before it has said."""

@@ -8,6 +8,7 @@ Assumed:  an object says what was so when it was handed on; a text of it is its 
 from __future__ import annotations
 
 from collections.abc import Callable
+from itertools import product
 from typing import Any
 
 from failsim.cluster.database import COMMON, PRIVATE
@@ -77,8 +78,6 @@ CMDLETS: tuple[Cmdlet, ...] = (
     ),
 )
 
-_SERVICE_SWITCHES = ("PassThru", "NoWait")
-
 # The parameter that an object through the pipe is for, by the noun of the cmdlet and the kind of the object.
 _PIPED = {
     ("ClusterResource", "ClusterResource"): "Name",
@@ -141,6 +140,8 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
             first = wanted.positions[0] if wanted is not None and wanted.positions else "Name"
             given.setdefault(first, text_of(item))
     if stage.does == "Get-Service" or noun == "Service":
+        if isinstance(item, Thing) and item.has("MachineName"):
+            given["ComputerName"] = item.get("MachineName")
         _service(shell, stage, given)
         return
     if verb == "Get" or stage.does == "Test-Cluster":
@@ -367,49 +368,54 @@ def _computer(shell: Shell, stage: Stage, _: Any) -> None:
 
 def _service(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
     """Services that the cluster runs; what is done to others changes nothing here."""
-    services = shell.surroundings.names.services
-    for name in reversed(each(given.get("Name", given.get("DisplayName", "*")))):
-        known = find(text_of(name), tuple(services))
-        if known is None and stage.does != "Get-Service" and text_of(name).lower() in CLUSTER_SERVICE:
-            _change(shell, stage, {"Name": text_of(name)})
+    services, names = shell.surroundings.names.services, list[str]()
+    for name in each(given.get("Name", given.get("DisplayName", "*"))):
+        if isinstance(name, Thing) and name.has("MachineName"):
+            given["ComputerName"] = name.get("MachineName")
+        meant = [one for one in services if operators.wildcard(text_of(name)).fullmatch(one)]
+        names += meant if meant and stage.does != "Get-Service" else [text_of(name)]
+    for there, name in reversed(list(product(each(given.get("ComputerName") or "."), names))):
+        node, known = shell.disks.machine(text_of(there), shell.here), find(name, tuple(services))
+        if stage.does == "Get-Service" or given.get("PassThru"):
+            _get_service(shell, stage, known or name, node)
+        if stage.does == "Get-Service" or (known is None and name.lower() not in CLUSTER_SERVICE):
             continue
-        if stage.does == "Get-Service":
-            if text_of(name).lower() in CLUSTER_SERVICE:
-                ask = Look(Command("", Tool.POWERSHELL, OnNode(NodeVerb.STATUS, shell.here)), shell.node)
-                shell.frames.append(Then("service", [stage, text_of(name)], ask))
-            elif known is None:
-                why = f"depends on the service {text_of(name)}, which is none of the cluster's"
-                there = _service_thing(text_of(name), Unknown(why))
-                some = any(mark in text_of(name) for mark in "*?[")
-                shell.write([Unknown(why, among=() if some else (None, there))], stage.out)
-            else:
-                ask = Look(Command("", Tool.POWERSHELL, OnResource(ResourceVerb.STATUS, services[known])), shell.node)
-                shell.frames.append(Then("service", [stage, known], ask))
-        elif known is not None:
-            _change(shell, stage, {"Name": known})
+        if node == shell.here:
+            quiet = Stage(stage.call, None)
+            quiet.does, quiet.action = stage.does, stage.action
+            _change(shell, quiet, {"Name": known or name})
+        else:
+            why = f"a service of another machine is not followed so; 'Invoke-Command {text_of(there)} {{ ... }}' is"
+            pass_over(shell, stage.call.text, why, stage.call.line)
 
 
-def _service_thing(name: str, status: Any) -> Thing:
+def _get_service(shell: Shell, stage: Stage, name: str, node: str | None) -> None:
+    """Hand on a service as it is on a node; None: on a machine that is none."""
+    resource = shell.surroundings.names.services.get(name)
+    if node is None or (resource is None and name.lower() not in CLUSTER_SERVICE):
+        why = f"depends on the service {name}, which is none of the cluster's"
+        some = any(mark in name for mark in "*?[")
+        shell.write([Unknown(why, among=() if some else (None, _service_thing(name, Unknown(why))))], stage.out)
+        return
+    request = OnNode(NodeVerb.STATUS, node) if resource is None else OnResource(ResourceVerb.STATUS, resource)
+    shell.frames.append(Then("service", [stage, name, node], Look(Command("", Tool.POWERSHELL, request), shell.node)))
+
+
+def _service_thing(name: str, status: Any, there: str = ".") -> Thing:
     return Thing(
         "System.ServiceProcess.ServiceController.Service",
-        (("Name", name), ("ServiceName", name), ("MachineName", "."), ("Status", status)),
+        (("Name", name), ("ServiceName", name), ("MachineName", there), ("Status", status)),
         name,
     )
 
 
-def _service_then(shell: Shell, stage: Stage, name: str) -> None:
-    answer = shell.answer
-    if answer is not None and answer.things and answer.things[0].kind == "ClusterNode":
-        runs = answer.things[0].get("State") != "Down"
-        shell.write([_service_thing(name, _status(runs=runs))], stage.out)
-        return
-    online = answer is not None and answer.things and answer.things[0].get("State") == "Online"
-    here = (
-        online
-        and answer is not None
-        and answer.things[0].get("OwnerNode").get("Name") == (shell.node or shell.surroundings.node)
-    )
-    shell.write([_service_thing(name, _status(runs=bool(here)))], stage.out)
+def _service_then(shell: Shell, stage: Stage, name: str, node: str) -> None:
+    found = shell.answer.things[0] if shell.answer is not None and shell.answer.things else None
+    if found is not None and found.kind == "ClusterNode":
+        runs = found.get("State") != "Down"
+    else:
+        runs = found is not None and found.get("State") == "Online" and found.get("OwnerNode").get("Name") == node
+    shell.write([_service_thing(name, _status(runs=runs), "." if node == shell.here else node)], stage.out)
 
 
 def _status(*, runs: bool) -> Any:

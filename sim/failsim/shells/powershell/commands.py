@@ -23,6 +23,7 @@ from failsim.shells.powershell.cmdlets import (
     THEN,
 )
 from failsim.shells.powershell.frames import Stage, Then
+from failsim.shells.powershell.parameters import refused
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
     NOTHING,
@@ -69,8 +70,21 @@ def begin(shell: Shell, stage: Stage, piped: bool) -> None:
             stage.given["*"] = Unknown(f"depends on -{name} of {wanted.name}, which is not followed")
     action = stage.given.get("ErrorAction")
     stage.action = "" if action is None else text_of(action).lower()
+    if stage.action:
+        stage.action = _action(stage.action)
     if wanted.name in BEGIN:
         BEGIN[wanted.name](shell, stage)
+
+
+_ACTIONS = ("silentlycontinue", "stop", "continue", "inquire", "ignore")
+
+
+def _action(given: str) -> str:
+    """An `-ErrorAction` by its number or its beginning. Raises Trouble."""
+    meant = [name for number, name in enumerate(_ACTIONS) if name.startswith(given) or given == str(number)]
+    if len(meant) != 1:
+        raise refused(f"'{given}' is no -ErrorAction; Stop, Continue and SilentlyContinue are")
+    return meant[0]
 
 
 def _set_variables(shell: Shell, stage: Stage) -> None:
@@ -137,12 +151,24 @@ _TAKES_ANYTHING = frozenset(
 """What runs whatever it is given."""
 
 
+_ONLY_TELL = (
+    "Start-Service",
+    "Stop-Service",
+    "Restart-Service",
+    "Set-Service",
+    "Restart-Computer",
+    "Stop-Computer",
+    "Stop-Cluster",
+)
+"""With `-WhatIf` these do not even look."""
+
+
 def _take(shell: Shell, stage: Stage, item: Any) -> None:
     if stage.does == "function":
         functions.take(shell, stage, item)
     elif stage.does == "program":
         programs.take(shell, stage, item)
-    else:
+    elif not (stage.given.get("WhatIf") and stage.does in _ONLY_TELL):
         TAKE[stage.does](shell, stage, item)
 
 

@@ -230,7 +230,12 @@ def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> No
     given = [plain(each) for each in frame.values[len(frame.values) - count :]]
     del frame.values[len(frame.values) - count :]
     name, of = values.text_of(frame.values.pop()), plain(frame.values.pop())
-    methods.method(shell, frame, of, name, given, static, text)
+    depth = len(frame.values)
+    try:
+        methods.method(shell, frame, of, name, given, static, text)
+    except Unclear as unclear:
+        frame.values[depth:] = [unclear.value]
+        raise
 
 
 def _index(shell: Shell, frame: Run) -> None:

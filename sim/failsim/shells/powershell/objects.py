@@ -265,6 +265,8 @@ def _end_measure(shell: Shell, stage: Stage) -> None:
     result: list[tuple[str, Any]] = [("Count", len(items))]
     if any(stage.given.get(each) for each in ("Sum", "Average", "Maximum", "Minimum")):
         numbers = [as_number(item) for item in items]
+        if None in numbers:
+            raise Trouble("NotFollowed", "Measure-Object is followed for numbers alone")
         result += [
             ("Average", sum(numbers) / len(numbers) if numbers and stage.given.get("Average") else None),
             ("Sum", float(sum(numbers)) if stage.given.get("Sum") else None),

@@ -23,17 +23,18 @@ def _wanted(stage: Stage) -> list[Any]:
 def _with_keys(shell: Shell, stage: Stage) -> None:
     """Go on once it is known what `-Property` makes of each object: a block has to run for that."""
     keys: list[list[list[Any]]] = []
-    shell.frames.append(Then("keyed", [stage, keys]))
+    blocks = []
     for item in stage.kept:
         keys.append([])
         for wanted in _wanted(stage) or [None]:
             name = wanted.get("Expression") or wanted.get("e") if isinstance(wanted, Table) else wanted
             found: list[Any] = []
             if isinstance(name, Block):
-                shell.frames.append(Then("call block", [name, item, found]))
+                blocks.append(Then("call block", [name, item, found]))
             else:
                 found.append(item if name is None else members.get(item, text_of(name)))
             keys[-1].append(found)
+    shell.frames += [Then("keyed", [stage, keys]), *reversed(blocks)]
 
 
 def _keyed_then(shell: Shell, stage: Stage, keys: list[list[list[Any]]]) -> None:

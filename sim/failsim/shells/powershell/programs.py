@@ -184,7 +184,7 @@ def _set_service(shell: Shell, stage: Stage, item: Any) -> None:
     for name in reversed(each(given["Name"]) if given.get("Name") is not None else [item]):
         if status:
             verb = "start" if status == "running" else "stop"
-            shell.frames.append(Then("program", [stage, ["sc", verb, text_of(name)]]))
+            shell.frames.append(Then("program", [stage, ["net", verb, text_of(name)]]))  # unlike sc, it waits
         if kind:
             words = ["sc", "config", text_of(name), "start=", _STARTS.get(kind, kind)]
             shell.frames.append(Then("program", [stage, words]))

@@ -232,11 +232,13 @@ def _set_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.
         except Trouble as trouble:
             if trouble.name == "ArgumentException":
                 raise
-            shell.complain(trouble, stage.action)
+            shell.frames.append(Then("complain", [stage, trouble.name, trouble.text, trouble.kind]))
+            shell.pass_over(stage.call.line, stage.call.text, trouble.text)
             return
     if what_if(stage):
         return
     new = stage.does == "New-ItemProperty"
+    hands_on = (new or stage.given.get("PassThru")) and stage.out is not None
     for name, value in reversed(changes):
         request = SetValue(
             target(key), name, value, creates_key=False, may_exist=not new or bool(stage.given.get("Force"))
@@ -249,7 +251,7 @@ def _set_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.
             ("PropertyType" if new else "Type", NAMES.get(value.type)),
             ("Force", bool(stage.given.get("Force")) or None),
         )
-        result = Thing(CUSTOM, ((name or "(default)", data(value)),)) if new and stage.out is not None else None
+        result = Thing(CUSTOM, ((name or "(default)", data(value)),)) if hands_on else None
         enter(shell, text, request, stage.call.line, "done", [stage, result])
 
 
@@ -313,8 +315,10 @@ def _get_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.
         return
     for name in missing:
         text = f"Property {name} does not exist at path HKEY_LOCAL_MACHINE\\{key}."
-        name_of_error = "PSArgumentException" if stage.does == "Get-ItemProperty" else "Argument"
-        shell.complain(Trouble(name_of_error, text, "System.Management.Automation.PSArgumentException"), stage.action)
+        kind = "System.Management.Automation.PSArgumentException"
+        if stage.does == "Get-ItemPropertyValue":  # whatever -ErrorAction says (PowerShell issue 5906)
+            raise Trouble("Argument", text, kind)
+        shell.complain(Trouble("PSArgumentException", text, kind), stage.action)
     if result is None:
         return
     if stage.does == "Get-ItemPropertyValue":
@@ -411,7 +415,20 @@ def _new_item(shell: Shell, stage: Stage, item: Any) -> None:
             continue
         request = CreateKey(target(key), may_exist=force, parents=force, default=default)
         text = typed("New-Item", ("Path", f"HKLM:\\{key}"), ("Value", given.get("Value")), ("Force", force or None))
-        enter(shell, text, request, stage.call.line, "made", [stage, key])
+        if stage.action and not force and default is None:
+            look(shell, QueryKey(target(key), listing=Listing.VALUES), "make sure", [stage, text, request])
+        else:
+            enter(shell, text, request, stage.call.line, "made", [stage, key])
+
+
+def _make_sure_then(shell: Shell, stage: Stage, text: str, request: CreateKey) -> None:
+    """`New-Item KEY -ErrorAction ...` counts on its error: where the key is there, no change has failed."""
+    if shell.answer is not None and shell.answer.things:
+        shell.complain(
+            Trouble("IOException", "A key in this path already exists.", "System.IO.IOException"), stage.action
+        )
+    else:
+        enter(shell, text, request, stage.call.line, "made", [stage, request.target.key])
 
 
 def _made_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
@@ -482,6 +499,8 @@ THEN: dict[str, Callable[..., None]] = {
     "get item": _get_item_then,
     "children": _children_then,
     "tested": _tested_then,
+    "make sure": _make_sure_then,
+    "complain": lambda shell, stage, *trouble: shell.complain(Trouble(*trouble), stage.action),
     "made": _made_then,
     "on item": _on_item_then,
     "done": complain_of_answer,

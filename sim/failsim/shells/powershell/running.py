@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from failsim.shells.machine import Answer, Ask, End, Enter, PassOver
 from failsim.shells.powershell import commands, doubt, jobs
 from failsim.shells.powershell.computing import COMPUTES, compute
@@ -38,6 +40,12 @@ UNKNOWN = {
     "KeyNotWritable": "the key is not open for writing; OpenSubKey(NAME, $true) gives one that is",
 }
 """Errors that no script means to meet, or meets only here: what it would have done there is not known."""
+
+_EDITS = re.compile(
+    r"\b(?:(?:Set|New|Remove|Rename|Clear)-ItemProperty|sp|reg(?:\.exe)?\s+(?:add|delete|import))\s|\bSetValue\(",
+    re.IGNORECASE,
+)
+"""Whatever error keeps one of these from running, the change does not happen."""
 
 
 class Running(Shell):
@@ -113,12 +121,21 @@ class Running(Shell):
 
     def _meet(self, trouble: Trouble) -> None:
         """An error jumps out; what may only be unknown here, and known to PowerShell, is said before."""
-        if trouble.name not in UNKNOWN:
+        edit = next(filter(_EDITS.search, self._given_up()), None)
+        if trouble.name not in UNKNOWN and edit is None:
             self.leave(("error", self.record(trouble), False))
             return
-        text = self._typed() or f"line {self.line()}"
-        told = PassOver(self.line(), text, UNKNOWN[trouble.name] or trouble.text)
+        text = self._typed() or edit or f"line {self.line()}"
+        told = PassOver(self.line(), text, UNKNOWN.get(trouble.name) or trouble.text)
         self.frames.append(Then("fail", [trouble.name, trouble.text, trouble.kind], told))
+
+    def _given_up(self) -> list[str]:
+        """The commands of the statement that an error ends now."""
+        frame = self.frames[-1] if self.frames else None
+        if type(frame) is not Run:
+            return [self._typed()]
+        end = next((each[1] for each in reversed(frame.open) if each[0] == "statement"), frame.at)
+        return [self._typed(), *(step[-1] for step in frame.code.steps[frame.at : end] if step[0] == "command")]
 
     def _meet_unclear(self, unknown: Unknown) -> None:
         """A command is to begin, or the script to jump, by something that is not known."""

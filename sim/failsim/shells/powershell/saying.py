@@ -24,7 +24,6 @@ from failsim.shells.powershell.values import (
     Thing,
     Trouble,
     Unknown,
-    as_number,
     convert,
     each,
     text_of,
@@ -92,7 +91,7 @@ def _sleep(shell: Shell, stage: Stage, _: Any) -> None:
         if isinstance(value, Span):
             length += value.length
         elif value is not None:
-            length += float(as_number(value)) * unit
+            length += convert("double", value) * unit
     if length < 0 or length > 2**52:
         raise Trouble("ParameterArgumentValidationError", "Start-Sleep takes no such time.", BINDING)
     shell.frames.append(Then("nothing", [], Pause(round(length))))
@@ -137,7 +136,7 @@ def _new_span(shell: Shell, stage: Stage, _: Any) -> None:
         shell.write([Span(ends[-1].at - ends[0].at if len(ends) == 2 else 0)], stage.out)
         return
     units = {"Days": 86_400_000_000, "Hours": 3_600_000_000, "Minutes": 60_000_000, "Seconds": 1_000_000}
-    length = sum(float(as_number(given[name])) * unit for name, unit in units.items() if given.get(name) is not None)
+    length = sum(convert("double", given[name]) * unit for name, unit in units.items() if given.get(name) is not None)
     shell.write([Span(round(length))], stage.out)
 
 

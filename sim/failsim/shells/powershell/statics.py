@@ -91,6 +91,10 @@ def static_call(of: Kind, name: str, given: list[Any]) -> Any:
         except (TypeError, ValueError, AttributeError, OverflowError):
             text = f'Exception calling "{name}" with "{len(given)}" argument(s).'
             raise Trouble("MethodException", text, "System.Management.Automation.MethodInvocationException") from None
+    if full.endswith("diagnostics.eventlog"):
+        return (
+            Unknown("depends on the event log, which is not known here") if low.endswith("exists") else values.NOTHING
+        )
     if low == "new":
         return made(text_of(of) if full.startswith("system.") else of.name, given)
     if low == "parse" and len(given) == 1:
