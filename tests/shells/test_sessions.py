@@ -42,3 +42,9 @@ Start-ClusterResource 'License Server'
     checked = failsim.check(rehearsed(text, pace="0s-1min"))
     assert checked.schedules > 1
     assert checked.writes["line 5 on LIC1"].always == "lost"
+
+
+@pytest.mark.parametrize(("waits", "passed"), [("Wait-Job $job", True), ("Start-Sleep 1", None)])
+def test_a_check_proves_nothing_of_a_job_that_nobody_waits_for(waits, passed):
+    text = f"$job = icm $s {{ SET 7 }} -AsJob\n{waits}\nMove-ClusterGroup 'License Role' -Node LIC2"
+    assert failsim.check(rehearsed(text, pace="1s-1min")).passed is passed
