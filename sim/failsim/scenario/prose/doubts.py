@@ -27,7 +27,8 @@ from failsim.scenario.words import Names
 _MACHINE = r"(?:node|server|machine|host|member|box|side|half)"
 _ANOTHER = re.compile(
     rf"\b(?:passive|stand-?by|non-(?:active|own\w+)|(?:its|the)\s+(?:twin|peer|sibling|secondary|latter)|its\s+partner"
-    rf"|(?:(?:an)?other|second(?:ary)?|2nd|idle|spare|inactive|partner|opposite|wrong|DR)\s+(?:cluster\s+)?(?:{_MACHINE}|one)"
+    rf"|(?:(?:an)?other|second(?:ary)?|2nd|idle|spare|inactive|partner|opposite|wrong|DR)\s+(?:cluster\s+)?{_MACHINE}"
+    r"|the\s+(?:other|idle|inactive)\s+one"
     rf"|{_MACHINE}\s+(?:two|2|B)|respectively|(?:except|but|bar)\s+the\s+(?:one|active|own\w+))\b",
     re.IGNORECASE,
 )
