@@ -494,6 +494,8 @@ class Part:
                 self._result(parts[0])
             case "assign":
                 self._assigned(at, *parts)
+            case "many" if [each[0] for each in parts[0]] == ["array"]:
+                self.value(parts[0][0])
             case "sub" | "many":
                 self.step(at, "collect")
                 self.statements(parts[0])

@@ -104,9 +104,9 @@ def _text(shell: Shell, frame: Run, count: int) -> None:
 
 
 def _array(_: Shell, frame: Run, count: int) -> None:
-    items = [plain(item) for item in frame.values[-count:]]
+    items = frame.values[-count:]
     del frame.values[-count:]
-    frame.values.append(Array(items))
+    frame.values.append(Array(map(plain, items), gaps=tuple(at for at, item in enumerate(items) if item is NOTHING)))
 
 
 def _table(_: Shell, frame: Run, count: int) -> None:
@@ -147,7 +147,7 @@ def _binary(_: Shell, frame: Run, operator: str) -> None:
     if right is NOTHING:
         right = Array() if operator == "+" and isinstance(left, list) else None
     if left is NOTHING:
-        left = Array() if operator.endswith(("contains", "split", "replace")) else None
+        left = Array() if operator.endswith(("contains", "split", "replace", "like")) else None
     if operator.removeprefix("i").removeprefix("c") in ("match", "notmatch") and not isinstance(left, list):
         frame.values.append(matches(frame, left, right, operator.startswith("c")) is not operator.endswith("notmatch"))
         return

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.powershell.compiling import Code, Doubt
-from failsim.shells.powershell.values import Array, Block, Date, Growing, Nothing, Span, Table
+from failsim.shells.powershell.values import Block, Date, Nothing, Span, Table
 from failsim.shells.windows import FOLDER
 
 
@@ -167,8 +167,8 @@ def copied(value: Any, known: dict[int, Any]) -> Any:
         made: Any = kind.__new__(kind)
         known[id(value)] = made
         made.extend(copied(item, known) for item in value)
-        if isinstance(value, Array | Growing):
-            made.of = value.of
+        for name in _slots(kind):
+            setattr(made, name, getattr(value, name))
         return made
     if kind is dict:
         made = known[id(value)] = {}
@@ -214,7 +214,8 @@ def compared(value: Any, known: dict[int, int], leaf: Callable[[Any], Any]) -> A
         return kind, value
     if isinstance(value, list):
         known[id(value)] = len(known)
-        return kind, getattr(value, "of", ""), tuple([compared(item, known, leaf) for item in value])
+        more = tuple(getattr(value, name) for name in _slots(kind))
+        return kind, more, tuple([compared(item, known, leaf) for item in value])
     if kind is dict:
         known[id(value)] = len(known)
         return tuple([(key, compared(item, known, leaf)) for key, item in value.items()])

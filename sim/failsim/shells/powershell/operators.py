@@ -515,12 +515,14 @@ def _template(text: str) -> str:
 
 def _split(left: Any, right: Any, cased: bool) -> Array:
     given = list(right) if isinstance(right, list) else [right]
+    if not 0 < len(given) < 4 or given[2:] == [3]:  # 3 is SimpleMatch and RegexMatch at once
+        raise Trouble("BadOperatorArgument", "-split takes a pattern, a number and options that go together.")
     most = 0
     if len(given) > 1:
         if isinstance(given[1], str) and not re.fullmatch(r"\s*-?\d+\s*", given[1]):
             raise cannot_convert(given[1], "System.Int32")
         most = convert("int", given[1])
-    pattern = text_of(given[0]) if given else ""
+    pattern = text_of(given[0])
     simple = len(given) > 2 and "simplematch" in text_of(given[2]).lower()
     found = expression(re.escape(pattern) if simple else pattern, cased)
     parts: list[str] = []

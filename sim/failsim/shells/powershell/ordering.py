@@ -65,7 +65,7 @@ def _descends(wanted: Any, stage: Stage) -> bool:
 
 def _order(one: Any, other: Any) -> int:
     try:
-        return operators.order(one, other)
+        return -operators.order(other, one)  # the earlier of two says in which type they are compared
     except Trouble:
         return operators.order_texts(values.within(one), values.within(other))
 

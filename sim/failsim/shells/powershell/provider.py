@@ -230,7 +230,8 @@ def _set_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.
         try:
             changes = [(name, value_for(stage, before))]
         except Trouble as trouble:
-            if trouble.name == "ArgumentException":
+            refused_before = before is not None and stage.does == "New-ItemProperty" and not stage.given.get("Force")
+            if trouble.name == "ArgumentException" and not refused_before:
                 raise
             shell.frames.append(Then("complain", [stage, trouble.name, trouble.text, trouble.kind]))
             shell.pass_over(stage.call.line, stage.call.text, trouble.text)

@@ -76,7 +76,7 @@ def _default(_: Shell, frame: Run, parameter: Parameter) -> None:
 
 def _write(shell: Shell, frame: Run) -> None:
     shell.well = True
-    shell.write(values.each(frame.values.pop()), frame.outs[-1])
+    shell.write(values.handed_on(frame.values.pop()), frame.outs[-1])
 
 
 def _collect(_: Shell, frame: Run) -> None:
@@ -195,7 +195,7 @@ def _command(_: Shell, frame: Run, operator: str, given: tuple[Any, ...], text: 
 def _run(shell: Shell, frame: Run, count: int, starts: bool) -> None:
     calls = frame.values[len(frame.values) - count :]
     del frame.values[len(frame.values) - count :]
-    first = values.each(frame.values.pop()) if starts else None
+    first = values.handed_on(frame.values.pop()) if starts else None
     out = frame.outs[-1]
     stages: list[Stage] = []
     for call in reversed(calls):

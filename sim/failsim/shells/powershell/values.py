@@ -80,12 +80,16 @@ WHOLE: dict[type, tuple[int, int]] = {
 
 
 class Array(list[Any]):
-    """An array; `of` is the type of its elements as it is written in brackets."""
+    """An array; `of` is the type of its elements as it is written in brackets.
 
-    __slots__ = ("of",)
+    `gaps`: where an empty pipeline stood when it was made: `$null` there is not handed on.
+    """
 
-    def __init__(self, items: Iterable[Any] = (), of: str = "object") -> None:
+    __slots__ = ("gaps", "of")
+
+    def __init__(self, items: Iterable[Any] = (), of: str = "object", gaps: tuple[int, ...] = ()) -> None:
         super().__init__(items)
+        self.gaps = gaps
         self.of = of
 
 
@@ -297,6 +301,12 @@ def each(value: Any) -> list[Any]:
     if isinstance(value, list):
         return list(value)
     return [] if value is NOTHING else [value]
+
+
+def handed_on(value: Any) -> list[Any]:
+    """The same without the gaps of an array."""
+    gaps = value.gaps if isinstance(value, Array) else ()
+    return [item for at, item in enumerate(value) if item is not None or at not in gaps] if gaps else each(value)
 
 
 def collected(items: list[Any]) -> Any:
