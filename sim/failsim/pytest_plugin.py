@@ -197,6 +197,8 @@ class ScenarioItem(pytest.Item):
         if verdict.failures:
             told = [*story(verdict, verdict.failures), "", f"From beginning to end: failsim run {verdict.file}"]
             raise OutcomeError(verdict.failures[0], told)
+        if verdict.undecided:
+            raise OutcomeError(f"not decided: {verdict.undecided[0]}", list(verdict.undecided))
         if self.open and self.config.getoption("failsim_check"):
             self._explore()
         elif self.open:

@@ -47,19 +47,24 @@ def print_line(verdict: Verdict) -> None:
     """One of several: what holds, and what does not."""
     out = console()
     sign = signs(out)
-    mark, style = (sign["ok"], "green") if verdict.passed else (sign["bad"], "bold red")
+    mark, style = (sign["ok"], "green") if verdict.passed and not verdict.undecided else (sign["bad"], "bold red")
     say(out, f"{mark} {verdict.file}: {verdict.begin.scenario}", style=style, hang=2)
     if not verdict.begin.expect.stated:
         say(out, f"nothing was expected: {in_a_line(verdict)}", indent=4, style="yellow")
-    for failure in verdict.failures:
+    for failure in (*verdict.failures, *verdict.undecided):
         say(out, failure, indent=4, style="red")
 
 
 def print_tally(verdicts: Sequence[Verdict]) -> None:
     """How many there were, after the last of them."""
     failed = sum(not verdict.passed for verdict in verdicts)
-    style = "bold red" if failed else "bold green"
-    say(console(), f"{len(verdicts)} scenarios, {failed} failed", style=style)
+    undecided = sum(verdict.passed and bool(verdict.undecided) for verdict in verdicts)
+    style = "bold red" if failed or undecided else "bold green"
+    say(
+        console(),
+        f"{len(verdicts)} scenarios, {failed} failed" + f", {undecided} not decided" * bool(undecided),
+        style=style,
+    )
 
 
 def print_openings(scenarios: Sequence[Scenario]) -> None:

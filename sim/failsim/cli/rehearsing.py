@@ -155,7 +155,10 @@ def runbook(
             with runs_of(under):
                 made, then = corrected(given, rehearse, policy)
             better = made if status([then]) == 0 else None
-        shown = procedure_page(verdict, given, better, _rests_on(under, pace, file, result), talk)
+        proved = result is None or all(each.passed for each in (result, *meanwhile.values()))
+        shown = procedure_page(
+            verdict, given, better, _rests_on(under, pace, file, result, meanwhile), talk, proved=proved
+        )
         write(page, shown.encode("utf-8", "surrogatepass"))
     if result is not None:
         return _tell(file, found, result, meanwhile, form, as_json=as_json)
@@ -188,7 +191,9 @@ def _given(file: str, text: bytes | None) -> str:
     return text_of(data, file).replace("\r\n", "\n")
 
 
-def _rests_on(cluster: Scenario, pace: str | None, file: str, result: Check | None) -> Iterator[str]:
+def _rests_on(
+    cluster: Scenario, pace: str | None, file: str, result: Check | None, meanwhile: dict[str, Check]
+) -> Iterator[str]:
     """What was assumed, and what was explored."""
     yield f"The cluster and its registries stand as its scenario has them: {cluster.title}."
     if pace is None and is_script(file):
@@ -203,6 +208,8 @@ def _rests_on(cluster: Scenario, pace: str | None, file: str, result: Check | No
         yield f"All {result.schedules:,} schedules within these bounds were explored: nothing is lost in any."
     else:
         yield from (f"Explored: {line}" for line in result.failures or result.left)
+    for what, other in meanwhile.items():
+        yield f"Meanwhile, {what}: {'; '.join(other.failures or other.left) or 'nothing is lost'}."
 
 
 def _write(name: str, scenario: Scenario) -> None:

@@ -350,6 +350,16 @@ class Verdict:
         """The lines of a procedure that were not run, though they could change something: what it does is not known."""
         return tuple(event for event in self.history if isinstance(event, events.PassedOver))
 
+    @property
+    def undecided(self) -> tuple[str, ...]:
+        """The same in words, a line each. With one of them there is no tick, whatever expectations hold."""
+        ran = {(write.label or "").partition(" on ")[0] for write in self.writes} if self.passed_over else set()
+        return tuple(
+            f"line {each.line} {'is in doubt' if f'line {each.line}' in ran else 'was not run'}: "
+            f"{each.text} ({each.why})"
+            for each in self.passed_over
+        )
+
     def to_json(self) -> dict[str, Any]:
         """The document of `failsim run --json`."""
         begin = self.begin

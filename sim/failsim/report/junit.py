@@ -77,7 +77,7 @@ def _cases(verdict: Verdict) -> Iterator[tuple[str, list[str]]]:
     left = list(verdict.failures)
     for name in sorted(names, key=len, reverse=True):
         left = [failure for failure in left if not failure.startswith(f"{name}: ")]
-    yield "every step is run", left
+    yield "every step is run", [*left, *verdict.undecided]
     for name in names:
         yield name, [failure for failure in verdict.failures if failure.startswith(f"{name}: ")]
 

@@ -81,10 +81,10 @@ def _lines(verdict: Verdict) -> Iterator[str]:
 
 
 def _outcome(verdict: Verdict) -> Iterator[str]:
-    if verdict.failures:
-        yield "**Not as expected:**"
+    if verdict.failures or verdict.undecided:
+        yield "**Not as expected:**" if verdict.failures else "**Not decided:**"
         yield ""
-        yield from (f"- {prose(failure)}" for failure in verdict.failures)
+        yield from (f"- {prose(failure)}" for failure in (*verdict.failures, *verdict.undecided))
         return
     stated = verdict.begin.expect != type(verdict.begin.expect)()
     yield "**All expectations hold.**" if stated else "Nothing was expected."

@@ -41,8 +41,8 @@ def show_runbook(verdict: Verdict, out: Console, talk: Talk = NO_TALK) -> None:
         say(out, "With --fix your text is printed so that nothing is lost, if there is a way.", style="dim", hang=2)
     for name, said in verdict.warnings:
         say(out, said if name is None else f"{name}: {said}", style="yellow", hang=2)
-    for line in verdict.passed_over:
-        say(out, f"{sign['bad']} line {line.line} was not run: {line.text} ({line.why})", style="yellow", hang=2)
+    for line in verdict.undecided:
+        say(out, f"{sign['bad']} {line}", style="yellow", hang=2)
     if verdict.passed_over:
         say(out, "What those lines change is not known, so nothing is promised.", style="yellow")
         if any(NO_COMMAND in line.why for line in verdict.passed_over):

@@ -104,10 +104,12 @@ def outcome(verdict: Verdict, out: Console) -> None:
     sign = signs(out)
     if verdict.passed and not verdict.begin.expect.stated:
         say(out, NOTHING_EXPECTED, style="yellow")
-    elif verdict.passed:
+    elif verdict.passed and not verdict.undecided:
         say(out, f"{sign['ok']} all expectations hold", style="green")
     for failure in verdict.failures:
         say(out, f"{sign['bad']} {failure}", style="bold red")
+    for line in verdict.undecided:
+        say(out, f"{sign['bad']} not decided: {line}", style="yellow", hang=2)
 
 
 def say(out: Console, text: str, *, style: str = "", indent: int = 0, hang: int = 0) -> None:

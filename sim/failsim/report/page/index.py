@@ -41,6 +41,8 @@ def _outcome(verdict: Verdict) -> tuple[str, str]:
     """As the page's style calls it, and in words."""
     if not verdict.passed:
         return "failed", "not as expected"
+    if verdict.undecided:
+        return "", "not decided"
     return ("passed", "as expected") if verdict.begin.expect.stated else ("", "nothing expected")
 
 

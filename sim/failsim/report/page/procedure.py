@@ -21,14 +21,23 @@ _GOOD = (Fate.KEPT, Fate.SUPERSEDED)
 
 
 def procedure_page(
-    verdict: Verdict, text: str, corrected: str | None, rests_on: Iterable[str], talk: Talk = NO_TALK
+    verdict: Verdict,
+    text: str,
+    corrected: str | None,
+    rests_on: Iterable[str],
+    talk: Talk = NO_TALK,
+    *,
+    proved: bool = True,
 ) -> str:
-    """`corrected`: the text that loses nothing, where this one does; `rests_on`: what was assumed and explored."""
+    """`corrected`: the text that loses nothing, where this one does; `rests_on`: what was assumed and explored.
+
+    `proved`: no check has failed, or stayed undecided.
+    """
     lines = text.splitlines()
     told = _told(verdict)
     parts = [
         '<section class="panel"><div class="panel-head"><h2>Line by line</h2>'
-        f'<span class="note">{_text(_summary(verdict))}</span></div>\n'
+        f'<span class="note">{_text(_summary(verdict, proved=proved))}</span></div>\n'
         f'<table class="procedure"><tbody>\n{"".join(_rows(lines, told, talk))}</tbody></table></section>\n'
     ]
     if corrected is not None:
@@ -48,12 +57,16 @@ def procedure_page(
     )
 
 
-def _summary(verdict: Verdict) -> str:
+def _summary(verdict: Verdict, *, proved: bool) -> str:
     gone = {write.label for write in verdict.writes if write.fate not in _GOOD}
     if gone:
         return "Not every change survives the next failover."
     if verdict.passed_over:
         return "Nothing is promised: not every line was run."
+    if not verdict.passed:
+        return f"It does not do what it says: {verdict.failures[0]}"
+    if not proved:
+        return "This run loses nothing, but that is not proved of every schedule: see what this rests on."
     return "Every change survives the next failover." if verdict.writes else "No line writes to a registry."
 
 
@@ -65,7 +78,10 @@ def _told(verdict: Verdict) -> dict[int, tuple[str, str]]:
         number = int(found[1]) if found else 0
         if number not in told or (told[number][0] in _GOOD and write.fate not in _GOOD):
             told[number] = str(write.fate), write.doubt or ("" if write.fate in _GOOD else write.why[-1])
-    return {**told, **{each.line: ("not run", each.why) for each in verdict.passed_over if each.line not in told}}
+    for each in verdict.passed_over:
+        if each.line not in told or told[each.line][0] in _GOOD:
+            told[each.line] = "in doubt" if each.line in told else "not run", each.why
+    return told
 
 
 def _rows(lines: Sequence[str], told: dict[int, tuple[str, str]], talk: Talk) -> Iterator[str]:

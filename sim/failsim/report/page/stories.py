@@ -47,6 +47,7 @@ def stories(verdict: Verdict) -> dict[str, Any]:
             for each in verdict.anomalies
         ],
         "failures": [legible(failure) for failure in verdict.failures],
+        **({"undecided": True} if verdict.undecided else {}),
         "expected": verdict.begin.expect != type(verdict.begin.expect)(),
     }  # fmt: skip
 

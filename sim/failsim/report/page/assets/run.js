@@ -39,6 +39,11 @@ class RunView {
       `${[...this.run.settings, this.run.ended.replace(" ", "\u00a0")].join(" \u00b7 ")}`,
     );
     const bad = verdict.failures.length;
+    if (!bad && verdict.undecided) {
+      outcome.hidden = false;
+      outcome.textContent = "Not decided: a line was not run, or is in doubt";
+      return;
+    }
     outcome.hidden = !bad && !verdict.expected;
     outcome.textContent = bad ? "Not as the scenario expects" : "As the scenario expects";
     // An expected loss is a loss: only where no change is gone there is a tick.

@@ -1,0 +1,53 @@
+"""No answer has a tick for a procedure with a line in doubt."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+from failsim.cli import main
+
+from tests.scenario.test_tickets import CLUSTER, EDIT
+
+
+def call(line):
+    return CliRunner().invoke(main, line.split())
+
+
+@pytest.fixture(autouse=True)
+def doubtful(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("scenarios").mkdir()
+    Path("cluster.yaml").write_text(CLUSTER, "utf-8")
+    Path("ticket.txt").write_text(f"Subject: while you are patching LIC2\n{EDIT}\n", "utf-8")
+    assert call("runbook ticket.txt --cluster cluster.yaml --scenario scenarios/a.yaml --page a.html").exit_code == 3
+
+
+@pytest.mark.parametrize("files", [1, 2])
+def test_run_names_the_line(files):
+    told = call("run" + " scenarios/a.yaml" * files)
+    assert "line 2 is in doubt" in told.output
+    assert "\N{CHECK MARK}" not in told.output
+
+
+def test_reports_name_it():
+    call("report scenarios/a.yaml --out out")
+    for pattern in ("*.md", "*.xml"):
+        assert "line 2 is in doubt" in next(Path("out").glob(pattern)).read_text("utf-8")
+    assert 'class="outcome failed">in doubt' in Path("a.html").read_text("utf-8")
+
+
+def test_pytest_does_not_pass_it():
+    command = [sys.executable, "-m", "pytest", "-o", "failsim_scenarios=scenarios", "scenarios"]
+    ran = subprocess.run(command, capture_output=True, check=False)
+    assert ran.returncode == 1
+    assert b"line 2 is in doubt" in ran.stdout
+
+
+def test_the_page_does_not_say_that_all_survives_where_a_check_has_found_a_loss():
+    Path("edit.txt").write_text(EDIT, "utf-8")
+    assert call("runbook edit.txt --cluster cluster.yaml --check --disturbed --page b.html").exit_code == 1
+    page = Path("b.html").read_text("utf-8")
+    assert "Every change survives" not in page
+    assert "Meanwhile, " in page
