@@ -103,7 +103,7 @@ class Notes:
             self.heard -= there
         self.heard.clear()
         if self.not_run is not None:
-            self.apart.update(range(self.at + 1, after + 1))
+            self.apart.update(range(self.at + 1, min(after, len(self.page)) + 1))  # a fence may never close
 
     def hear(self, text: str) -> None:
         """Take the commands in a text as dealt with."""

@@ -105,6 +105,8 @@ def alters(shell: Shell, text: str) -> bool:
     words: list[Word] = []
     try:
         words = split(marks.shown(text))
+        if not words:
+            return False
         tool = tool_of(words[0]).removesuffix(".com")
         if tool in PROGRAMS:
             return not only_reads(program(text, words, shell.surroundings.names, _files(shell), answered=True))
