@@ -57,6 +57,8 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
         words = split(text)
     except CommandError as error:
         return shell.pass_over(line, text, error.problem, 1)
+    if not words:
+        return None
     tool = tool_of(words[0]).removesuffix(".com")
     path = marks.plain(shell.look("path") or "")
     if tool in PROGRAMS and "\\" not in words[0].text and "system32" not in path.lower():
