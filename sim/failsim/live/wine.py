@@ -503,6 +503,12 @@ class Prefix:
 
     def start_agent(self, program: Path | None = None) -> Agent:
         """Start the agent, and with the first one the machine. Raises WineError."""
+        try:
+            return self._started(program)
+        except WineError:  # an idle server ends by itself, and may take a program with it that starts just then
+            return self._started(program)
+
+    def _started(self, program: Path | None) -> Agent:
         agent = Agent(self, build_agent() if program is None else program)
         self._agents.append(agent)
         agent.query_value(KeyPath.parse(_ALWAYS), "SystemRoot")  # it answers, so it runs
