@@ -350,7 +350,7 @@ class Verdict:
         """The lines of a procedure that were not run, though they could change something: what it does is not known."""
         return tuple(event for event in self.history if isinstance(event, events.PassedOver))
 
-    @property
+    @cached_property
     def undecided(self) -> tuple[str, ...]:
         """The same in words, a line each. With one of them there is no tick, whatever expectations hold."""
         ran = {(write.label or "").partition(" on ")[0] for write in self.writes} if self.passed_over else set()

@@ -147,12 +147,13 @@ class _Doubts:
         name = "|".join(map(re.escape, nodes))
         every = re.compile(rf"(?:{name})(?:(?:\s*[,/+&]\s*|,?\s+and\s+)(?:{name})){{{len(nodes) - 1}}}", re.IGNORECASE)
         spared = re.compile(rf"{_SPARED}(?!the\b|{re.escape(there)}\b)[\w-]+", re.IGNORECASE)
+        denied = re.compile(rf"(?:{_NOT}|{_SPARED}){re.escape(there)}\b", re.IGNORECASE)
         for line, whole in self.said.items():
             text = "" if line in self.told else spared.sub(" ", every.sub(" ", whole))
             named = [each for each in nodes if _named(each, text)]
             words = [each for each in named if each != there and there in nodes and not self._explains(line, each)]
-            if not self._explains(line, there):
-                words += re.findall(rf"(?:{_NOT}|{_SPARED}){re.escape(there)}\b", text, re.IGNORECASE)
+            if (denials := denied.findall(text)) and not self._explains(line, there):
+                words += denials
             if not named and (another := _ANOTHER.search(text)) and not self._leads_away(line, there):
                 words.append(another[0])
             if words:

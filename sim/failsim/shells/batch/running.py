@@ -260,14 +260,15 @@ class Batch(Shell):
             return True
         self.stack.append(Restore(self.out, self.errors, self.read))
         for each in node.redirects:
-            target = marks.plain(self.expand(each.target, letters))
+            marked = self.expand(each.target, letters)
+            target = marks.plain(marked)
             if each.same is not None:
                 where = self.out if each.same == 1 else self.errors
             elif target.lower() == NUL:
                 where = NUL
             else:
                 where = f"file {target}"
-                if each.handle and (why := self._unopened(self.expand(each.target, letters))):
+                if each.handle and (why := self._unopened(marked)):
                     doubt.leave_out(self, self.unknown(f"depends on '{target}', which cmd cannot open: {why}"), node)
                     return False
             if each.handle == 0:

@@ -51,10 +51,11 @@ def _of_job(shell: Shell, stage: Stage, item: Any) -> None:
     """`Receive-Job` hands on what a job has written, the others the job."""
     found: list[Any] = []
     waits = (stage.does == "Wait-Job" or stage.given.get("Wait")) and not {"Any", "Timeout"} & stage.given.keys()
-    for job in _meant(shell, stage, item):
+    meant = _meant(shell, stage, item)
+    for job in meant:
         job.put("*awaited", bool(waits or job.get("*awaited")))
         found += job.get("*output") if stage.does == "Receive-Job" else [job]
-    known = _meant(shell, stage, item) and "State" not in stage.given
+    known = meant and "State" not in stage.given
     shell.write(found if known else [Unknown("depends on a job that is not known here")], stage.out)
 
 

@@ -65,7 +65,7 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
         else:
             frame.values.append(statics.static_call(of, name, given))
     elif isinstance(of, Thing) and of.kind == CMDLET:
-        frame.values.append(_of_function(shell, low, given))
+        frame.values.append(_of_function(shell, low))
     elif isinstance(of, Thing) and dotnet.asks(of, low):
         dotnet.key_call(shell, frame, of, low, given, text)
     elif isinstance(of, Thing) and of.kind != members.KEY:
@@ -74,7 +74,7 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
         frame.values.append(calls.call(of, name, given))
 
 
-def _of_function(shell: Shell, name: str, given: list[Any]) -> Any:
+def _of_function(shell: Shell, name: str) -> Any:
     """`$PSCmdlet.ShouldProcess(...)`: yes, unless -WhatIf was given; whoever is asked says yes. Raises Trouble."""
     if name in ("shouldprocess", "shouldcontinue"):
         return not truth(shell.variable("whatifpreference"))

@@ -106,12 +106,13 @@ def _compare(shell: Shell, stage: Stage) -> None:
         return ["" if isinstance(one, Thing) and one.kind == CUSTOM else text_of(one).lower() for _, one in said(item)]
 
     left, equal, right = each(sides[0]), [], []
+    keys = [key(item) for item in left]
     for item in each(sides[1]):
-        at = next((at for at, one in enumerate(left) if key(one) == key(item)), None)
-        if at is None:
-            right.append(item)
+        if (own := key(item)) in keys:
+            equal.append(left.pop(keys.index(own)))
+            keys.remove(own)
         else:
-            equal.append(left.pop(at))
+            right.append(item)
     found = {"==": equal} if given.get("IncludeEqual") else {}
     found |= {} if given.get("ExcludeDifferent") else {"=>": right, "<=": left}
     rows = [Thing(CUSTOM, (*said(item), ("SideIndicator", side))) for side, items in found.items() for item in items]

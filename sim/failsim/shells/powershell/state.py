@@ -18,7 +18,7 @@ from failsim.shells.machine import Answer, Ask, End, PassOver, Say
 from failsim.shells.powershell import values
 from failsim.shells.powershell.automatic import AUTOMATIC, READ_ONLY, environment
 from failsim.shells.powershell.compiling import Code
-from failsim.shells.powershell.frames import Feed, Pipe, Process, Run, Scope, Then
+from failsim.shells.powershell.frames import Feed, Pipe, Process, Run, Scope, Stage, Then
 from failsim.shells.powershell.parameters import bind_parameters, converted
 from failsim.shells.powershell.values import NOTHING, Array, Assumed, Block, Thing, Trouble, Unknown
 from failsim.shells.surroundings import Surroundings
@@ -111,6 +111,10 @@ class Shell:
             elif type(frame) is Feed:
                 fed = frame.to
 
+    def _stages(self) -> Iterator[Stage]:
+        """The commands of all pipelines that run, the outermost first."""
+        return (stage for frame in self.frames if type(frame) is Pipe for stage in frame.stages)
+
     def line(self) -> int:
         """The line that runs now."""
         frame = next((frame for frame in reversed(self.frames) if type(frame) is Run), None)
@@ -172,7 +176,7 @@ class Shell:
             ("CategoryInfo", Thing("ErrorCategoryInfo", (), "")),
         )
         record = Thing("System.Management.Automation.ErrorRecord", said, trouble.text)
-        for stage in (stage for frame in self.frames if type(frame) is Pipe for stage in frame.stages):
+        for stage in self._stages():
             if stage.errors is not None:
                 stage.errors.append(record)
         return record
@@ -189,8 +193,9 @@ class Shell:
         self.remember(record)
         if self.preference(action) in ("silentlycontinue", "ignore", "0"):
             return
-        stages = [stage for frame in self.frames if type(frame) is Pipe for stage in frame.stages]
-        merging = [stage for stage in stages if stage.call is not None and stage.call.text.endswith(("2>&1", "*>&1"))]
+        merging = [
+            stage for stage in self._stages() if stage.call is not None and stage.call.text.endswith(("2>&1", "*>&1"))
+        ]
         if merging:
             self.write([record], merging[-1].out)
         if self.node is not None:
@@ -403,12 +408,12 @@ class Shell:
 
     # --- calls
 
-    def call(self, code: Code, scope: Scope, out: Any, *, node: str | None = None) -> Run:
+    def call(self, code: Code, scope: Scope, out: Any) -> Run:
         """Run a code in this scope; it is the frame on top from now on."""
         if len(self.frames) > DEEPEST:
             text = "The script failed due to call depth overflow."
             raise Trouble("CallDepthOverflow", text, "System.Management.Automation.ScriptCallDepthException")
-        frame = Run(code, scope, out, node or self.node, self.process)
+        frame = Run(code, scope, out, self.node, self.process)
         self.frames.append(frame)
         return frame
 
