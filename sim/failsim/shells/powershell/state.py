@@ -379,10 +379,9 @@ class Shell:
         why = f"depends on $env:{name}, which the script does not set"
         return Unknown(why, among=(None, Assumed(name, why)), about=f"env:{name}")
 
-    def assign(self, name: str, value: Any, kind: str | None = None) -> Any:
+    def assign(self, name: str, value: Any, kind: str | None = None, scope: Scope | None = None) -> Any:
         """`$name = value`; answers the value in the variable's type. Raises Trouble."""
-        frame = self.run_frame()
-        scope, (space, colon, plain) = frame.scope, name.lower().partition(":")
+        scope, (space, colon, plain) = scope or self.run_frame().scope, name.lower().partition(":")
         if colon:
             if space == "env":
                 self.process.environment[plain] = None if value is None else values.text_of(value)

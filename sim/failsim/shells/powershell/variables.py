@@ -70,10 +70,7 @@ def _set_variable(shell: Shell, stage: Stage, item: Any) -> None:
         return
     if stage.given.get("Force"):
         scope.variables.pop(f"*constant {name}", None)
-    if scope is shell.run_frame().scope:
-        shell.assign(name, value)
-    else:
-        scope.variables[name] = value
+    shell.assign(name, value, scope=scope)
     if any(word in text_of(stage.given.get("Option")).lower() for word in ("readonly", "constant")):
         scope.variables[f"*constant {name}"] = True
 
