@@ -196,10 +196,26 @@ class Clock:
         """Whether the two are one instant whatever happens."""
         return not self.path.may(one, other, -1) and not self.path.may(other, one, -1)
 
+    def _surely_first(self, instants: list[Instant]) -> int | None:
+        """Which of them is before all the others in every run, as mostly one is."""
+        rows = self.path.region.zone.rows
+        for number, (i, own) in enumerate(instants):
+            row = rows[i]
+            for other, (j, theirs) in enumerate(instants):
+                if row[j] + own >= theirs and other != number:
+                    break
+            else:
+                return number
+        return None
+
     def _next(self, until: int) -> list[Flight]:
         """The flights that come due first, at one instant; none where none does until then."""
         timed, end = self._timed(), instant(until)
         dues = [instant(_due(flight)) for flight in timed]
+        sure = self._surely_first([*dues, end])
+        if sure is not None:
+            self.path.region.tighten()
+            return timed[sure : sure + 1]
         ways = [self._first(number, dues, end) for number in range(len(dues))]
         ways.append(self._not_after(end, dues, len(dues)))
         possible = [number for number, way in enumerate(ways) if way is not None]

@@ -196,7 +196,7 @@ class Fingerprints:
         return found if kind in PLAIN else _walk_of(kind)(self, found)
 
     def _dict(self, found: dict[Any, Any]) -> object:
-        return self._list(found), self._list(found.values())
+        return self._list((*found, *found.values()))
 
     def _set(self, found: Collection[Any]) -> object:
         return frozenset(self._list(found))
@@ -205,6 +205,7 @@ class Fingerprints:
         if PLAIN.issuperset(map(type, found)):
             return tuple(found)
         walked: list[object] = []
+        frozen = self._frozen
         for each in found:
             kind: type = type(each)
             if kind in PLAIN:
@@ -212,26 +213,29 @@ class Fingerprints:
             elif kind in COLLECTIONS and not each:
                 walked.append(())
             else:
-                known = self._frozen.get(id(each))
+                known = frozen.get(id(each))
                 walked.append(_walk_of(kind)(self, each) if known is None else known[1])
         return tuple(walked)
 
     # --- what has numbers or an order that do not count -----------------------------------------------------
 
     def _world(self, world: World) -> object:
-        left = frozenset(index + 1 for index in range(len(world.steps)) if index not in world.done)
-        waiting = {number: error for number, error in world.replies.items() if self._step(number) in left}
-        saves = [(self._operation(world.running[number]), save) for number, save in world.saves.items()]
+        left = frozenset([index + 1 for index in range(len(world.steps)) if index not in world.done])
+        replies, saves = [], []
+        for number, error in world.replies.items():
+            command = self._commands.get(number)
+            if command is not None and command[0] in left:
+                replies.append((command, error))
+        for number, save in world.saves.items():
+            by = self._operation(world.running[number])
+            saves.append((by, save.node, save.checkpoint, save.version, save.trigger))
         return (
             self._object(world),
             alike.key(monitor_of(world), alike.Ahead(Hope.LISTED not in self._hopes, left, self._safe)),
             left,
-            frozenset((self._commands.get(number, number), error) for number, error in waiting.items()),
-            frozenset((by, save.node, save.checkpoint, save.version, save.trigger) for by, save in saves),
+            frozenset(replies),
+            frozenset(saves),
         )
-
-    def _step(self, command: int) -> int | None:
-        return self._commands[command][0] if command in self._commands else None
 
     def _operation(self, running: Running) -> int:
         """Its number in this search: of equal ones only one runs at a time."""
@@ -250,10 +254,11 @@ class Fingerprints:
     def _running(self, clock: Clock, running: Running) -> object:
         """An operation, what it remembers, and what it waits for or has come due with."""
         flight, answers = clock.flights.of(running.number), running.answers
-        if isinstance(running.operation, SHORT_SIGHTED):
+        kind = type(running.operation)
+        if kind in SHORT_SIGHTED:
             answers = [each.plan if type(each) is Cluster else each for each in answers]
-        elif flight is not None and isinstance(flight.effect, AwaitBeat) and isinstance(running.operation, FORGETFUL):
-            answers = []
+        elif flight is not None and kind in FORGETFUL and type(flight.effect) is AwaitBeat:
+            return self._flight(flight)
         if flight is not None:
             return self._flight(flight), self._list(answers)
         due = [each for each in clock.ready if each.running is running]
@@ -264,38 +269,52 @@ class Fingerprints:
         return playing.node, playing.gone, told
 
     def _flight(self, flight: Flight) -> object:
-        walk = self._walk
+        due, beats = flight.due, flight.series is not None
+        may_be_times = (
+            flight.effect,
+            flight.answer,
+            flight.length if due is None or type(flight.effect) in MEASURED else None,
+            flight.again if beats else None,
+        )
         return (
             self._operation(flight.running),
-            walk(flight.effect),
+            self._list(may_be_times),
+            None if flight.parked or due is None else self._walk(due),
             flight.condition,
-            None if flight.answer is None else walk(flight.answer),
-            walk(flight.length) if flight.due is None or isinstance(flight.effect, MEASURED) else None,
-            None if flight.parked or flight.due is None else walk(flight.due),
-            None if flight.series is None else (flight.series, flight.matters, flight.counting, walk(flight.again)),
+            (flight.series, flight.matters, flight.counting) if beats else None,
             flight.on_disk,
             flight.parked,
         )
 
     def _beats(self, beats: Beats) -> object:
-        series = sorted(each for each in beats._series.items() if self._polled or each[0][0] not in POLLS)
-        return tuple([(name, self._walk(each.since), self._walk(each.interval)) for name, each in series])
+        counted: list[object] = []
+        for name, each in sorted(beats._series.items()):
+            if self._polled or name[0] not in POLLS:
+                counted += *name, each.since, each.interval
+        return self._list(counted)
 
     def _disk(self, disk: QuorumDisk) -> object:
-        files = [
-            (folder, frozenset(zip(of, self._list(of.values()), strict=True))) for folder, of in disk.files.items()
-        ]
-        return self._object(disk), frozenset(files)
+        known = self._frozen.get(id(disk.files))
+        if known is None:
+            files = frozenset(
+                (folder, frozenset(zip(of, self._list(of.values()), strict=True))) for folder, of in disk.files.items()
+            )
+            known = disk.files, self._numbers.setdefault(files, len(self._numbers))
+            if disk.shares_files:
+                self._frozen[id(disk.files)] = known
+        return self._object(disk), known[1]
 
     def _machine(self, machine: Machine) -> object:
         """Its registry, and what is watched and held open there; the numbers of handles do not count."""
         registry = machine.registry
         handles, watches = registry._handles, registry._watches
+        flushed = None if machine.name in self._safe else (machine.flushed.digest, machine.unflushed, machine.dirty)
+        stands = machine.name, registry.root.digest, flushed
+        if not (handles or watches or machine.watches or machine.opened):
+            return stands
         named = {*machine.watches.values(), *machine.opened.values()}
         return (
-            machine.name,
-            registry.root.digest,
-            None if machine.name in self._safe else (machine.flushed.digest, machine.unflushed, machine.dirty),
+            stands,
             frozenset((checkpoint, watches.get(number)) for checkpoint, number in machine.watches.items()),
             frozenset((key, handles.get(number)) for key, number in machine.opened.items()),
             tuple(each for number, each in (*handles.items(), *watches.items()) if number not in named),
@@ -305,8 +324,9 @@ class Fingerprints:
 
     def _moment(self, moment: Moment) -> object:
         terms, constant = moment.resolved()
-        if list(terms.values()) == [1]:
-            return "time", self._time(next(iter(terms)), constant)
+        for variable, times in terms.items():
+            if times == len(terms) == 1:
+                return "time", self._time(variable, constant)
         return "sum", tuple((self._time(variable, 0), times) for variable, times in terms.items()), constant
 
     def _struct(self, found: msgspec.Struct) -> object:
@@ -338,11 +358,7 @@ class Fingerprints:
 
     def _object(self, found: object) -> object:
         kind: type = type(found)
-        fields = [*_fields(kind)(found)]
-        if hasattr(found, "__dict__"):
-            left_out = NOT_COUNTED.get(kind, frozenset())
-            fields += map(vars(found).get, sorted(vars(found).keys() - left_out))
-        return kind, self._list(fields)
+        return kind, self._list(_fields(kind, *getattr(found, "__dict__", ()))(found))
 
 
 Walk = Callable[["Fingerprints", Any], object]
@@ -384,7 +400,7 @@ def _counted(kind: type) -> tuple[str, ...]:
 
 
 @cache
-def _fields(kind: type) -> Callable[[object], tuple[object, ...]]:
-    """What reads those fields."""
-    names = _counted(kind)
+def _fields(kind: type, *others: str) -> Callable[[object], tuple[object, ...]]:
+    """What reads those fields, and those that count of the others in an object's `__dict__`."""
+    names = (*_counted(kind), *sorted(set(others).difference(NOT_COUNTED.get(kind, ()))))
     return attrgetter(*names) if len(names) > 1 else lambda found: (getattr(found, *names),) if names else ()

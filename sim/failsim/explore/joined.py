@@ -178,4 +178,4 @@ class Joined(Search):
         self._comes.setdefault(self._here, set()).update(aspects(outcome(Verdict([monitor.end], monitor=monitor))))
 
     def _note_lines(self, events: Iterable[AnyEvent]) -> None:
-        self.passed_over |= {(each.line, each.text): each for each in events if isinstance(each, PassedOver)}
+        self.passed_over |= {(each.line, each.text): each for each in events if type(each) is PassedOver}

@@ -48,6 +48,8 @@ class OpenChoices(Choices):
     @property
     def to_come(self) -> tuple[int, ...]:
         """For each choice that is named, how many on its subject are still to be made up to it."""
+        if not self.pinned and not self.only:
+            return ()
         named = (name.rpartition("/") for name in (*self.pinned, *sorted(self.only or ())))
         return tuple(max(0, int(count) - self._counts.get(of, 0)) for of, _, count in named if count.isdecimal())
 

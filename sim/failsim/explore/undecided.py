@@ -61,12 +61,11 @@ class Moment:
     def instant(self) -> Instant:
         """An instant, as its variable and what comes on top."""
         terms, constant = self.resolved()
-        if not terms:
-            return 0, constant
-        (variable, times), *others = terms.items()
-        if others or times != 1:
-            raise NotExact("a wait begins at a time that is a sum of several drawn ones")
-        return variable, constant
+        for variable, times in terms.items():
+            if times != 1 or len(terms) > 1:
+                raise NotExact("a wait begins at a time that is a sum of several drawn ones")
+            return variable, constant
+        return 0, constant
 
     def difference(self) -> tuple[int, int, int]:
         """The sum as `x[i] - x[j] + constant`."""

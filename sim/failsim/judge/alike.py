@@ -127,14 +127,14 @@ def _near(course: Course, resource: str) -> tuple[int, bool, bool, bool, bool]:
 def _cluster(monitor: Monitor) -> object:
     expect = monitor.begin.expect
     return (
-        tuple((name, each.group, monitor.around[name]) for name, each in monitor.resources.items()),
+        tuple([(name, each.group, monitor.around[name]) for name, each in monitor.resources.items()]),
         monitor.deleted,
         tuple(monitor.members.items()),
         monitor.last_down,
         monitor.quorum_owner,
-        frozenset((place, listing.left is None) for place, listing in monitor.listed.items()),
-        frozenset((place, ended.node) for place, ended in monitor.unwatched.items()),
-        frozenset((place, failed.node) for place, failed in monitor.unrestored.items()),
+        frozenset([(place, listing.left is None) for place, listing in monitor.listed.items()]),
+        frozenset([(place, ended.node) for place, ended in monitor.unwatched.items()]),
+        frozenset([(place, failed.node) for place, failed in monitor.unrestored.items()]),
         None if expect.events is None else monitor.logged,
     )
 
@@ -155,14 +155,11 @@ def _stands(monitor: Monitor, names: Names, ahead: Ahead) -> object:
     for save in sorted(monitor.saving):
         where = monitor.saving_of[save]
         under_way[where] = (*under_way.get(where, ()), place(monitor.saving[save]))
+    flushed = [each for node, each in monitor.flushed.items() if node not in ahead.safe]
+    kinds = enumerate((monitor.newest, monitor.previous, monitor.merging))
     return (
-        *(tuple(map(place, each.values())) for each in (monitor.nodes, monitor.copies)),
-        tuple([place(each) for node, each in monitor.flushed.items() if node not in ahead.safe]),
-        place(monitor.quorum),
-        *(
-            frozenset((where, place(image)) for where, image in images.items())
-            for images in (monitor.newest, monitor.previous, monitor.merging)
-        ),
+        tuple(map(place, (monitor.quorum, *monitor.nodes.values(), *monitor.copies.values(), *flushed))),
+        frozenset([(kind, where, place(image)) for kind, images in kinds for where, image in images.items()]),
         frozenset(under_way.items()),
         frozenset((where, *map(place, images)) for where, images in monitor.unlisted.items()),
     )
@@ -174,14 +171,19 @@ def _amiss(monitor: Monitor, names: Names, ahead: Ahead) -> object:
     first: dict[str, str] = {}
     for each in amiss.found:
         first.setdefault(each.kind, "" if monitor.begin.expect.anomalies is None else each.detail)
-    used = [save for _, save in amiss.used.values()]
+    used = [save for _, save in amiss.used.values() if save.writes]
     read = {(physical(save.key), names[write][0]) for save in used for write in save.writes}
-    return (
+    of_single_writes = (
         frozenset(first.items()),
-        frozenset(names[write] for write in amiss.latest.values() if write not in amiss.missed),
+        frozenset([names[write] for write in amiss.latest.values() if write not in amiss.missed]),
+        frozenset([(root, step) for root, step in read if ahead.steps is None or step in ahead.steps]),
+    )
+    if max(map(len, amiss.groups.values()), default=0) <= 1:  # an image holds one write whole, or not at all
+        return of_single_writes
+    return (
+        of_single_writes,
         frozenset(names[write] for write in amiss.replaced if len(amiss.groups[group_of(monitor, write)]) > 1),
         any(True for save in used for _ in torn(monitor, save)),
-        frozenset((root, step) for root, step in read if ahead.steps is None or step in ahead.steps),
         frozenset((place, step) for place, save in _images(monitor) for step, _ in torn(monitor, save)),
     )
 

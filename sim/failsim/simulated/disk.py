@@ -81,6 +81,11 @@ class QuorumDisk(QuorumStore):
         other.log = self.log
         return other
 
+    @property
+    def shares_files(self) -> bool:
+        """Whether `files` is never changed again: a change is made to others that take their place."""
+        return self._done is not None
+
     def ask(self, host: str, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
         """At this instant, and on no node in particular."""
         return self._run(operation, arguments)
@@ -133,7 +138,7 @@ class QuorumDisk(QuorumStore):
         known = self._done
         if known is None:
             return carry_out(operation(*arguments), self._perform)
-        same = [each if isinstance(each, (str, Slot)) else id(each) for each in arguments]
+        same = [each if type(each) in (str, Slot) else id(each) for each in arguments]
         which = operation, self.offline, self.refuses, *same
         if which not in known:
             answer = carry_out(operation(*arguments), self._perform)
@@ -144,7 +149,7 @@ class QuorumDisk(QuorumStore):
 
     def _set_apart(self) -> None:
         """Its files are about to change: those of its copies are not."""
-        if self._done is not None:
+        if self.shares_files:
             self.files, self._done = {folder: dict(files) for folder, files in self.files.items()}, None
 
     def _perform(self, effect: Any) -> Any:
