@@ -12,6 +12,7 @@ Assumed:  the whole model; no document says what an application makes of its reg
 from __future__ import annotations
 
 from enum import StrEnum
+from functools import lru_cache
 
 import msgspec
 from failsim.history.events import Misfit
@@ -64,9 +65,15 @@ DISABLED = 4
 """The Start of a service that cannot be started: ERROR_SERVICE_DISABLED, 1058 (KB 290651)."""
 
 
+@lru_cache(maxsize=1024)
+def service_key(service: str) -> KeyPath:
+    """The physical key that the service manager has for the service."""
+    return physical(KeyPath(("SYSTEM", "CurrentControlSet", "Services", service)))
+
+
 def disabled(service: str, root: KeyTree) -> Misfit | None:
     """Why the service manager does not start the service, if its key says that it is disabled."""
-    key = physical(KeyPath(("SYSTEM", "CurrentControlSet", "Services", service)))
+    key = service_key(service)
     tree = root.at(key)
     found = None if tree is None else tree.value("Start")
     if found is None or found.plain() != DISABLED:

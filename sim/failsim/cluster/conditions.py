@@ -48,7 +48,7 @@ class Settled(Condition, frozen=True):
         return self.resources
 
     def holds(self, cluster: Cluster) -> bool:
-        return all(cluster.state_of(name) not in PENDING for name in self.resources)
+        return PENDING.isdisjoint(map(cluster.state_of, self.resources))
 
 
 class Stopped(Condition, frozen=True):
@@ -171,7 +171,8 @@ class Missing(Condition, frozen=True):
         silent = cluster.silent(self.node)
         if not silent and not self.missed and not cluster.losses:
             return bool(cluster.outcasts(self.node))
-        if silent != tuple(link for link, _ in self.missed) or any(count < self.most for _, count in self.missed):
+        counted_out = tuple([link for link, count in self.missed if count >= self.most])
+        if silent != counted_out or len(silent) != len(self.missed):
             return True
         if any(loses(cluster, self.node)) or cluster.outcasts(self.node):
             return True
@@ -204,12 +205,11 @@ def may_regroup(cluster: Cluster, listener: str, node: str, missed: Missed) -> b
     "Six consecutive heartbeats over all network interfaces that are enabled for internal cluster communications" (KB
     892422; fact 74).
     """
-    counts, enough = dict(missed), cluster.plan.timing.counts["heartbeats_missed"]
-    between = cluster.plan.internal_networks
-    if any(counts.get(Link(node, listener, network), 0) < enough for network in between):
+    stable = cluster.nodes[listener].stage is Stage.STABILIZED
+    if not (stable and cluster.is_active(listener) and cluster.expects(listener, node)):
         return False
-    seen = cluster.nodes[listener]
-    return cluster.is_active(listener) and cluster.expects(listener, node) and seen.stage is Stage.STABILIZED
+    counts, enough = dict(missed), cluster.plan.timing.counts["heartbeats_missed"]
+    return all(counts.get(Link(node, listener, network), 0) >= enough for network in cluster.plan.internal_networks)
 
 
 class Gone(Condition, frozen=True):

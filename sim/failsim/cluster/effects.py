@@ -334,8 +334,11 @@ class HandOver(msgspec.Struct, frozen=True):
     operation: Operation
 
 
+LOOK = Look()
+
+
 def look() -> Op[Cluster]:
-    cluster = yield Look()
+    cluster = yield LOOK
     assert isinstance(cluster, Cluster), f"Look answered with {cluster!r}"
     return cluster
 

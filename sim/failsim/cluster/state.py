@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from enum import StrEnum
+from functools import lru_cache
 from itertools import filterfalse
 
 import msgspec
@@ -203,8 +204,11 @@ class Cluster(msgspec.Struct, frozen=True):
 
     def listeners(self, node: str) -> tuple[str, ...]:
         """The nodes that take this one for a member, and wait for its heartbeats."""
-        expecting = [other for other in self.plan.nodes if other != node and self.expects(other, node)]
-        return tuple(filter(self.is_active, expecting))
+        found: tuple[str, ...] = ()
+        for other in self.plan.nodes:
+            if other != node and self.expects(other, node) and self.is_active(other):
+                found += (other,)
+        return found
 
     def expects(self, listener: str, node: str) -> bool:
         """Whether the one takes the other for a member."""
@@ -215,18 +219,18 @@ class Cluster(msgspec.Struct, frozen=True):
         active = self.is_active(node)
         if active and not (self.cuts or self.delayed):
             return ()
-        links = [Link(node, other, network) for other in self.listeners(node) for network in self.plan.networks]
-        return tuple(filterfalse(self.carries, links) if active else links)
+        links = _links(node, self.listeners(node), *self.plan.networks)
+        return tuple(filterfalse(self.carries, links)) if active else links
 
     def outcasts(self, node: str) -> tuple[str, ...]:
         """Those who hear this member of the cluster, and are none of it: they hear that they were put out."""
         if len(self.view.members) == len(self.nodes) or node not in self.view.members or not self.is_active(node):
             return ()
-        return tuple(
-            other
-            for other in self.plan.nodes
-            if other not in self.view.members and self.is_active(other) and self.hears(other, node)
-        )
+        found: tuple[str, ...] = ()
+        for other in self.plan.nodes:
+            if other not in self.view.members and self.is_active(other) and self.hears(other, node):
+                found += (other,)
+        return found
 
     # --- who is a member ---
 
@@ -253,11 +257,11 @@ class Cluster(msgspec.Struct, frozen=True):
 
     def members(self) -> tuple[str, ...]:
         """The nodes of the cluster's view that are up, in the plan's order."""
-        return tuple(node for node in self.view.members if self.is_up(node))
+        return tuple(filter(self.is_up, self.view.members))
 
     def active(self) -> tuple[str, ...]:
         """The members that do not stand still."""
-        return tuple(node for node in self.members() if not self.nodes[node].frozen)
+        return tuple(filter(self.is_active, self.view.members))
 
     def hears_a_member(self, node: str) -> bool:
         """Whether the node and any member hear each other: one that can be its sponsor (KB 217147)."""
@@ -437,6 +441,11 @@ class Cluster(msgspec.Struct, frozen=True):
         for name in found:  # it grows meanwhile
             found += [need for need in planned[name].depends_on if need not in found] if name in planned else ()
         return tuple(filter(set(found[1:]).__contains__, planned))
+
+
+@lru_cache(maxsize=1024)
+def _links(speaker: str, listeners: tuple[str, ...], *networks: str) -> tuple[Link, ...]:
+    return tuple(Link(speaker, listener, network) for listener in listeners for network in networks)
 
 
 def at_start(plan: ClusterPlan) -> Cluster:

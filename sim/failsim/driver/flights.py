@@ -141,8 +141,9 @@ class Flights:
         """Those under any of the keys, in the order in which they began to wait."""
         numbers: dict[int, None] = {}
         for key in keys:
-            numbers.update(self._under.get(key, ()))
-        return sorted(map(self._all.__getitem__, numbers), key=in_order)
+            if key in self._under:
+                numbers |= self._under[key]
+        return sorted(map(self._all.__getitem__, numbers), key=in_order) if numbers else []
 
     def add(self, flight: Flight) -> None:
         """It has taken off."""
@@ -163,10 +164,8 @@ class Flights:
 
 
 def _keys(flight: Flight) -> tuple[object, ...]:
-    keys: list[object] = [type(flight.effect)]
+    keys: tuple[object, ...] = (type(flight.effect),)
     if flight.condition is not None:
         reads = flight.condition.reads
         keys += (ANY_CHANGE,) if reads is None else reads
-    if flight.series is not None:
-        keys.append(flight.series)
-    return tuple(keys)
+    return keys if flight.series is None else (*keys, flight.series)

@@ -82,7 +82,7 @@ def _said_of(save: Save, version: int) -> dict[str, Any]:
 
 def _let_go(world: World, ended: Ended) -> None:
     """The save that an operation waits for, before it saves itself, may have been this one."""
-    if not isinstance(ended.operation, SaveOnChange):
+    if type(ended.operation) is not SaveOnChange:
         return
     for flight in world.clock.flights.under(engine.AwaitSaves):
         if not _is_saving(world, flight.effect.resource, flight.running.operation.host):

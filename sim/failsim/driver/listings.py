@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Sequence
+from functools import lru_cache
 
 from failsim.cluster import database, setup
 from failsim.cluster.plan import ClusterPlan
@@ -34,7 +35,11 @@ WIDTHS = {"Resource": 20, "Group": 20, "Node": 15}
 
 def table(headers: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     """Rows under headers, each column as wide as its widest entry."""
-    listed = [*rows]
+    return _table(tuple(headers), *map(tuple, rows))
+
+
+@lru_cache(maxsize=256)
+def _table(headers: tuple[str, ...], *listed: tuple[str, ...]) -> str:
     columns = zip(headers, *listed, strict=True)
     widths = [max([WIDTHS.get(column[0], 0), *map(len, column)]) for column in columns]
     lines = [headers, ["-" * width for width in widths], *listed]

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import compress
-from operator import attrgetter, is_not
+from operator import is_not
 from typing import Any
 
 from failsim.checkpoint.effects import Checkpoint
@@ -38,6 +38,7 @@ from failsim.registry import KeyPath, KeyTree, Win32
 from failsim.scenario.model import Step
 from failsim.shells.disks import Content, Place
 from msgspec import Struct
+from msgspec.structs import replace
 
 
 class Reply(Struct, frozen=True):
@@ -294,6 +295,9 @@ class World:
             except UnreachableError as gone:
                 self._notice(gone)
                 return
+            if effect is effects.LOOK and not self.disk.reports:  # what is asked most
+                answer = self.cluster
+                continue
             answer = self._surviving(running, performers[type(effect)], effect)
             if answer is IN_FLIGHT or running.number not in self.running:
                 return
@@ -392,7 +396,8 @@ class World:
         if cluster.view is not self.cluster.view and cluster.votes.lots != self.cluster.votes.lots:
             cluster = self.with_lots_drawn(cluster)
         before, self.cluster = self.cluster, cluster
-        for flight in self.clock.flights.under_any(_changed(before, cluster)):
+        flights = self.clock.flights
+        for flight in flights.under_any(_changed(before, cluster)):
             assert flight.condition is not None
             if flight.series is None:
                 if flight.condition.holds(cluster):
@@ -400,7 +405,7 @@ class World:
                 continue
             if flight.counting:
                 self._pass(flight, before, self.beats.passed(flight, before, cluster))
-            if flight is self.clock.flights.of(flight.running.number):
+            if flight is flights.of(flight.running.number):
                 self.beats.find(flight, cluster, because)
 
     def with_lots_drawn(self, cluster: Cluster) -> Cluster:
@@ -447,14 +452,11 @@ class World:
         return IN_FLIGHT
 
 
-_membership = attrgetter(*(name for name in Cluster.__struct_fields__ if name not in ("groups", "resources")))
-"""What of a cluster's state may turn a condition on its membership."""
-
-
 def _changed(before: Cluster, after: Cluster) -> list[object]:
-    """The parts of a cluster's state that are not the same objects any more, by the names that conditions give them."""
+    """The parts of a cluster's state that may not be the same any more, by the names that conditions give them."""
     parts = [ANY_CHANGE]
-    if before.nodes is not after.nodes or any(map(is_not, _membership(before), _membership(after))):
+    same = before.nodes is after.nodes and before.plan is after.plan
+    if not same or replace(before, groups=after.groups, resources=after.resources) != after:
         parts.append(conditions.MEMBERSHIP)
     if before.plan is not after.plan:
         parts += before.resources | after.resources

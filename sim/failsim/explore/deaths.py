@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from failsim.cluster import database, state
-from failsim.cluster.application import disabled
+from failsim.cluster.application import disabled, service_key
 from failsim.cluster.effects import StartProcess, StopProcess
 from failsim.cluster.profile import Window
 from failsim.cluster.properties import of_resource
@@ -16,7 +16,7 @@ from failsim.cluster.resource import HandleFailure, LetFailoverLapse, LetFailure
 from failsim.cluster.state import State
 from failsim.driver.node_registries import Flush
 from failsim.driver.world import World
-from failsim.registry import KeyPath, physical
+from failsim.registry import physical
 from failsim.scenario.command import (
     CopyItem,
     CopyKey,
@@ -156,7 +156,7 @@ def _may_be_disabled(world: World) -> bool:
     keys = [physical(each.key) for checkpoints in kept for each in checkpoints]
     for name in world.plan.resources:
         service = world.plan.service_name(name)
-        key = physical(KeyPath(("SYSTEM", "CurrentControlSet", "Services", service)))
+        key = service_key(service)
         if any(disabled(service, root) for root in roots) or any(each.covers(key) for each in keys):
             return True
     return any(_may_disable(step) for step in _left(world))

@@ -133,7 +133,10 @@ class Ledger:
     def copy(self) -> Self:
         """An independent ledger that knows the same."""
         other = type(self).__new__(type(self))
-        other.__dict__ = {name: each.copy() if type(each) in _CHANGING else each for name, each in vars(self).items()}
+        fields = other.__dict__ = vars(self).copy()
+        for name, each in fields.items():
+            if type(each) in _CHANGING:
+                fields[name] = each.copy()
         other.nodes = {node: place.copy() for node, place in self.nodes.items()}
         other.copies = {node: place.copy() for node, place in self.copies.items()}
         return other

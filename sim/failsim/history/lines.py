@@ -71,11 +71,11 @@ def plain(event: AnyEvent, only: Iterable[str] | None = None) -> dict[str, Any]:
         value = getattr(event, name)
         if value or name not in ONLY_IF_SAID:
             fields[name] = value if type(value) in _PLAIN else list(value) if name in WRITES else _plain(value)
-    if isinstance(event, events.EventLog):
+    if type(event) is events.EventLog:
         fields["stamp"] = event.stamp / 1_000_000
     if isinstance(event, _UPDATES) and event.nodes is not None:
         fields["nodes"] = list(event.nodes)
-    if isinstance(event, events.Write):
+    if type(event) is events.Write:
         fields["key"] = event.key.hklm
         fields["type"] = None if event.data is None else type_name(event.data.type)
     return fields

@@ -79,9 +79,9 @@ class Monitor(Ledger):
 
     def take(self, event: AnyEvent) -> AnyEvent:
         """The event with `replaced`, `writes` and `undone` filled in; the monitor moves on by it."""
-        if isinstance(event, events.ImageDamaged):
+        if type(event) is events.ImageDamaged:
             self._strike(event)
-        event = super().take(event)
+        event = Ledger.take(self, event)
         reader = _READERS.get(type(event))
         if reader is not None:
             reader(self, event)

@@ -16,6 +16,8 @@ from collections.abc import Callable, Iterable, Iterator
 from enum import StrEnum
 from functools import lru_cache
 from hashlib import blake2b
+from itertools import starmap
+from operator import itemgetter, ne
 from typing import Generic, TypeVar
 from zlib import crc32
 
@@ -39,11 +41,11 @@ class NameMap(Generic[T]):
 
     __slots__ = ("_branches", "_digest", "_leaf", "_level", "_size", "_sorted")
 
-    def __init__(self) -> None:
-        self._leaf: dict[str, tuple[str, T]] = {}
+    def __init__(self, leaf: dict[str, tuple[str, T]] | None = None, level: int = 0) -> None:
+        self._leaf = leaf or {}
         self._branches: tuple[NameMap[T] | None, ...] = ()  # empty: this node is a leaf
-        self._level = 0
-        self._size = 0
+        self._level = level
+        self._size = len(self._leaf)
         self._digest: bytes | None = None
         self._sorted: tuple[tuple[str, T], ...] | None = None
 
@@ -70,7 +72,7 @@ class NameMap(Generic[T]):
     def items(self) -> tuple[tuple[str, T], ...]:
         """Names and items, in the order of the folded names; sorted once."""
         if self._sorted is None:
-            self._sorted = tuple(entry for _, entry in sorted(self._entries(), key=_by_name))
+            self._sorted = tuple([entry for _, entry in sorted(self._entries(), key=_by_name)])
         return self._sorted
 
     def get(self, name: str) -> T | None:
@@ -98,14 +100,14 @@ class NameMap(Generic[T]):
             slot = _slot(folded, self._level)
             branch = self._branches[slot]
             if branch is None:
-                return self._with_branch(slot, _leaf({folded: (name, item)}, self._level + 1))
+                return self._with_branch(slot, NameMap({folded: (name, item)}, self._level + 1))
             changed = branch.with_entry(folded, name, item)
             return self if changed is branch else self._with_branch(slot, changed)
         before = self._leaf.get(folded)
         if before is not None and before[1] is item:
             return self
         entries = {**self._leaf, folded: (name if before is None else before[0], item)}
-        return _leaf(entries, self._level) if len(entries) <= _LEAF else _node(entries, self._level)
+        return NameMap(entries, self._level) if len(entries) <= _LEAF else _node(entries, self._level)
 
     def without(self, name: str) -> NameMap[T]:
         """The map without that name; itself where the name is not there."""
@@ -115,14 +117,14 @@ class NameMap(Generic[T]):
         if not self._branches:
             if folded not in self._leaf:
                 return self
-            return _leaf({other: entry for other, entry in self._leaf.items() if other != folded}, self._level)
+            return NameMap({other: entry for other, entry in self._leaf.items() if other != folded}, self._level)
         slot = _slot(folded, self._level)
         branch = self._branches[slot]
         changed = None if branch is None else branch._without(folded)
         if changed is None or changed is branch:
             return self
         smaller = self._with_branch(slot, changed if changed._size else None)
-        return smaller if smaller._size > _LEAF else _leaf(dict(smaller._entries()), self._level)
+        return smaller if smaller._size > _LEAF else NameMap(dict(smaller._entries()), self._level)
 
     def _with_branch(self, slot: int, branch: NameMap[T] | None) -> NameMap[T]:
         before = self._branches[slot]
@@ -183,6 +185,8 @@ class NameMap(Generic[T]):
 
     def differences(self, other: NameMap[T], of: Callable[[T], bytes]) -> list[tuple[str, T | None, T | None]]:
         """Name, item here and item there of each entry that differs, by folded name; skips equal branches."""
+        if self is other:
+            return []
         found = sorted(self._differing(other, of), key=_by_name)
         return [(name, before, after) for _, (name, before, after) in found]
 
@@ -207,8 +211,7 @@ class NameMap(Generic[T]):
                 yield folded, (name, None, item)
 
 
-def _by_name(entry: tuple[str, object]) -> str:
-    return entry[0]
+_by_name = itemgetter(0)
 
 
 def _slot(folded: str, level: int) -> int:
@@ -218,12 +221,6 @@ def _slot(folded: str, level: int) -> int:
 @lru_cache(maxsize=1 << 14)
 def _crc(folded: str) -> int:
     return crc32(folded.encode("utf-16-le", "surrogatepass"))
-
-
-def _leaf(entries: dict[str, tuple[str, T]], level: int) -> NameMap[T]:
-    node: NameMap[T] = NameMap()
-    node._leaf, node._level, node._size = entries, level, len(entries)
-    return node
 
 
 def _fork(branches: tuple[NameMap[T] | None, ...], level: int) -> NameMap[T]:
@@ -236,7 +233,7 @@ def _fork(branches: tuple[NameMap[T] | None, ...], level: int) -> NameMap[T]:
 def _node(entries: dict[str, tuple[str, T]], level: int) -> NameMap[T]:
     """Entries in their one shape: a leaf where they are few or no bits are left, else a fork of nodes."""
     if len(entries) <= _LEAF or level == _LEVELS:
-        return _leaf(entries, level)
+        return NameMap(entries, level)
     parts: list[dict[str, tuple[str, T]]] = [{} for _ in range(1 << _BITS)]
     for folded, entry in entries.items():
         parts[_slot(folded, level)][folded] = entry
@@ -279,7 +276,7 @@ class KeyTree:
         self.class_name = class_name
         self.volatile = volatile
         self._digest: bytes | None = None
-        self._has_volatile: bool | None = None if keys and not volatile else volatile
+        self._has_volatile: bool | None = None if keys._size and not volatile else volatile
 
     @staticmethod
     def built(values: Iterable[tuple[str, Value]] = (), keys: Iterable[tuple[str, KeyTree]] = ()) -> KeyTree:
@@ -299,7 +296,8 @@ class KeyTree:
         """The key at that path, None where there is none."""
         tree = self
         for folded in path.folded if isinstance(path, KeyPath) else map(upcase, path):
-            entry = tree.keys.entry(folded)
+            keys = tree.keys
+            entry = keys.entry(folded) if keys._branches else keys._leaf.get(folded)
             if entry is None:
                 return None
             tree = entry[1]
@@ -351,6 +349,8 @@ class KeyTree:
 
     def __eq__(self, other: object) -> bool:
         """By contents. Looks only at what the two do not share; digests that are known decide at once."""
+        if self is other:
+            return True
         if not isinstance(other, KeyTree):
             return NotImplemented
         pending = [(self, other)]
@@ -363,7 +363,7 @@ class KeyTree:
                     return False
                 continue
             values, keys = one.values.pairs(two.values), one.keys.pairs(two.keys)
-            if values is None or keys is None or any(mine != theirs for mine, theirs in values):
+            if values is None or keys is None or any(starmap(ne, values)):
                 return False
             if one.volatile != two.volatile or one.class_name != two.class_name:
                 return False
@@ -415,9 +415,10 @@ class KeyTree:
             entry = tree.keys.entry(folded)
             tree = EMPTY if entry is None else entry[1]
         tree = change(tree)
-        for folded, name in zip(reversed(path.folded), reversed(path.names), strict=True):
+        while above:
             parent = above.pop()
-            tree = parent._with_keys(parent.keys.with_entry(folded, name, tree), tree)
+            depth = len(above)
+            tree = parent._with_keys(parent.keys.with_entry(path.folded[depth], path.names[depth], tree), tree)
         return tree
 
     def _with_keys(self, keys: NameMap[KeyTree], child: KeyTree | None) -> KeyTree:
