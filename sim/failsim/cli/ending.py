@@ -101,6 +101,9 @@ def status(verdicts: Sequence[Verdict]) -> int:
             note(f"{verdict.file or verdict.begin.scenario}: diverged: {verdict.diverged}")
     if any(verdict.diverged is not None for verdict in verdicts):
         return 3
-    if not all(verdict.passed for verdict in verdicts):
-        return 1
-    return 3 if any(verdict.passed_over for verdict in verdicts) else 0
+    return status_of(*(verdict.passed for verdict in verdicts))
+
+
+def status_of(*passed: bool | None) -> int:
+    """1 where anything has failed, else 3 where anything is not decided, else 0."""
+    return 1 if False in passed else 3 if None in passed else 0

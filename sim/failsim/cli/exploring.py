@@ -11,7 +11,7 @@ import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.ending import fail, note
+from failsim.cli.ending import fail, note, status_of
 from failsim.cli.options import load, runs_of
 from failsim.cli.output import print_json, write
 from failsim.explore.blame import SCHEDULES
@@ -114,7 +114,7 @@ def sweep(
         print_json([document])
     else:
         show_sweep(document, console())
-    return 0 if result.passed else 1
+    return status_of(result.passed)
 
 
 @click.command(
@@ -220,8 +220,7 @@ def check(
     for each in (result, drawing):
         if each is not None and each.interrupted:
             return interrupted(scenario, each)
-    passed = [each.passed for each in (result, drawing) if each is not None]
-    return 1 if False in passed else 3 if None in passed else 0
+    return status_of(*(each.passed for each in (result, drawing) if each is not None))
 
 
 def search_all(

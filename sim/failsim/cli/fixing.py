@@ -9,7 +9,7 @@ from pathlib import Path
 import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
-from failsim.cli.ending import note, status
+from failsim.cli.ending import note, status, status_of
 from failsim.explore.check import Check
 from failsim.explore.corrected import corrected, shell_of
 from failsim.judge.doubts import of_another_cluster
@@ -50,7 +50,7 @@ def fix(
     if explored is not None and not said:
         result = explored(made)
         told = [f"not proved: {line}" for line in result.failures or result.left]
-        ending, said = {True: 0, False: 1, None: 3}[result.passed], "" if result.passed else "NOT PROVED"
+        ending, said = status_of(result.passed), "" if result.passed else "NOT PROVED"
         if result.passed:
             told = [f"proved: it loses nothing, in any of {result.schedules:,} schedules"]
     if said:

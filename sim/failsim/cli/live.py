@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.ending import ending_with, fail
+from failsim.cli.ending import ending_with, fail, status_of
 from failsim.cli.options import load, runs_of
 from failsim.cli.output import print_json, print_verdict, write_history
 from failsim.judge.verdict import Verdict
@@ -71,4 +71,4 @@ def live(
     else:
         print_verdict(verdict)
         print(f"nodes and quorum disk: {folder}; at most {done.lag:.2f} s late", file=sys.stderr)
-    return 0 if verdict.passed else 1
+    return status_of(verdict.passed)

@@ -47,7 +47,7 @@ def print_line(verdict: Verdict) -> None:
     """One of several: what holds, and what does not."""
     out = console()
     sign = signs(out)
-    mark, style = (sign["ok"], "green") if verdict.passed and not verdict.undecided else (sign["bad"], "bold red")
+    mark, style = (sign["ok"], "green") if verdict.passed else (sign["bad"], "bold red")
     say(out, f"{mark} {verdict.file}: {verdict.begin.scenario}", style=style, hang=2)
     if not verdict.begin.expect.stated:
         say(out, f"nothing was expected: {in_a_line(verdict)}", indent=4, style="yellow")
@@ -57,8 +57,8 @@ def print_line(verdict: Verdict) -> None:
 
 def print_tally(verdicts: Sequence[Verdict]) -> None:
     """How many there were, after the last of them."""
-    failed = sum(not verdict.passed for verdict in verdicts)
-    undecided = sum(verdict.passed and bool(verdict.undecided) for verdict in verdicts)
+    failed = sum(verdict.passed is False for verdict in verdicts)
+    undecided = sum(verdict.passed is None for verdict in verdicts)
     style = "bold red" if failed or undecided else "bold green"
     say(
         console(),

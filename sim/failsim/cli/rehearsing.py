@@ -13,7 +13,7 @@ import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.ending import fail, note, status
+from failsim.cli.ending import fail, note, status, status_of
 from failsim.cli.exploring import interrupted, search_all
 from failsim.cli.fixing import fix
 from failsim.cli.importing import load_cluster
@@ -242,5 +242,4 @@ def _tell(
         show_talk(talk, console())
     if results[-1].interrupted:
         return interrupted(name, results[-1])
-    passed = [each.passed for each in results]
-    return 1 if False in passed else 3 if None in passed else 0
+    return status_of(*(each.passed for each in results))

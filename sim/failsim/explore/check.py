@@ -36,7 +36,7 @@ from failsim.explore.search import (
 )
 from failsim.explore.shortest import shortest
 from failsim.explore.tally import Found, Tally, not_run
-from failsim.scenario.model import Do, May, Scenario, Script
+from failsim.scenario.model import Do, May, Scenario
 from failsim.simulated.run import begun
 from msgspec import Struct
 from msgspec.structs import replace
@@ -204,8 +204,7 @@ def _checked(work: Work, runs: Runs, part: Part, at_most: int, ended: str | None
     found = dict(sorted(outcomes.items(), key=lambda each: each[1].witness.rank))
     counted = _Counted(work, runs, found)
     # A state that was seen before may have been come to past another line; only scripts pass lines over.
-    scripted = any(isinstance(step.act, Script) for step in work.scenario.steps)
-    lines = dict.fromkeys((*(not_run(runs.made({}).history) if scripted else ()), *part.tally.not_run))
+    lines = dict.fromkeys((*(not_run(runs.made({}).history) if work.scenario.scripted else ()), *part.tally.not_run))
     left = (*left_over(len(part.beyond), part.reasons, at_most, ended), *lines)
     labels = dict.fromkeys(step.label for step in work.scenario.steps if step.label is not None)
     # A script names its writes by their lines as it goes: which there are, only its runs tell.

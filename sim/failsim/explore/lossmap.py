@@ -20,6 +20,7 @@ from failsim.explore import openings
 from failsim.explore.outcome import Outcome, outcome
 from failsim.explore.region import Drawn
 from failsim.explore.search import AT_MOST, INTERRUPTED, Leaf, Progress, Search, left_over, uncollected
+from failsim.explore.tally import not_run
 from failsim.explore.zone import FAR, Zone
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
@@ -216,7 +217,7 @@ def loss_map(
         parts=tuple(Part(fates, piece) for fates, pieces in drawing.pieces.items() for piece in pieces),
         summed=drawing.summed,
         schedules=drawing.schedules,
-        left=left_over(search.left, search.reasons, at_most, INTERRUPTED if interrupted else None),
+        left=(*left_over(search.left, search.reasons, at_most, INTERRUPTED if interrupted else None), *drawing.not_run),
         failures=tuple(drawing.failing),
         interrupted=interrupted,
     )
@@ -228,6 +229,7 @@ def _draw(drawing: _Drawing, search: Search, at_most: int, progress: Progress | 
     for leaf in search:
         come_to = Outcome(failures=(leaf.broken,)) if leaf.broken else outcome(Verdict(leaf.history()))
         drawing.failing |= dict.fromkeys(come_to.failures)
+        drawing.not_run |= dict.fromkeys(not_run(leaf.events))
         drawing.add(leaf, tuple((label, "+".join(fates)) for label, fates, _ in come_to.writes))
         if progress is not None:
             progress(drawing.schedules, search.left)
@@ -268,6 +270,7 @@ class _Drawing:
         self.schedules = 0
         self.drawn: dict[str, None] = {}
         self.failing: dict[str, None] = {}
+        self.not_run: dict[str, None] = {}
         self._latest: dict[str, int] = {}
 
     def end_with_runs(self) -> None:

@@ -26,11 +26,15 @@ class Outcome(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Batch(msgspec.Struct, frozen=True, array_like=True):
-    """What the seeds from `first` on came to: the number of its outcome in `outcomes` for each."""
+    """What the seeds from `first` on came to: the number of its outcome in `outcomes` for each.
+
+    `undecided`: the lines that scripts passed over, each with the first seed; None in folders that did not keep them.
+    """
 
     first: int
     outcomes: tuple[Outcome, ...]
     seeds: tuple[int, ...]
+    undecided: tuple[tuple[str, int], ...] | None = None
 
     @property
     def end(self) -> int:
@@ -70,11 +74,16 @@ class Work(msgspec.Struct, frozen=True):
 
     def outcome(self, seed: int) -> Outcome:
         """What the run of a seed comes to."""
+        return self.judged(seed)[0]
+
+    def judged(self, seed: int) -> tuple[Outcome, tuple[str, ...]]:
+        """The same, and the lines that it passed over."""
         try:
             told = self.told(seed)
-            return outcome(Verdict(told.history, monitor=told.monitor))
+            verdict = Verdict(told.history, monitor=told.monitor)
+            return outcome(verdict), verdict.undecided
         except AssertionError as broken:
-            return Outcome(failures=(f"failsim broke a rule of its own, please report it: {broken}",))
+            return Outcome(failures=(f"failsim broke a rule of its own, please report it: {broken}",)), ()
 
 
 def outcome(verdict: Verdict) -> Outcome:
@@ -91,5 +100,11 @@ def outcome(verdict: Verdict) -> Outcome:
 def run_batch(work: Work, first: int, end: int) -> Batch:
     """Run the seeds from `first` up to `end`; what any executor is given to do."""
     numbers: dict[Outcome, int] = {}
-    seeds = [numbers.setdefault(work.outcome(seed), len(numbers)) for seed in range(first, end)]
-    return Batch(first, tuple(numbers), tuple(seeds))
+    undecided: dict[str, int] = {}
+    seeds = []
+    for seed in range(first, end):
+        come_to, lines = work.judged(seed)
+        seeds.append(numbers.setdefault(come_to, len(numbers)))
+        for line in lines:
+            undecided.setdefault(line, seed)
+    return Batch(first, tuple(numbers), tuple(seeds), tuple(undecided.items()))

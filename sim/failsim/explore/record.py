@@ -46,10 +46,11 @@ class Heading(msgspec.Struct, frozen=True, kw_only=True):
 class Record:
     """The batches in a folder, which is made if need be. Raises RecordError.
 
-    `former`: what the first folders have for the digest of seed 0's history.
+    `former`: what the first folders have for the digest of seed 0's history. `scripted`: lines may be passed over, so
+    that a batch which does not say whether any were is run again.
     """
 
-    def __init__(self, folder: Path, heading: Heading, former: str = "") -> None:
+    def __init__(self, folder: Path, heading: Heading, former: str = "", *, scripted: bool = False) -> None:
         self.path = folder / NAME
         try:
             folder.mkdir(parents=True, exist_ok=True)
@@ -65,7 +66,9 @@ class Record:
         self._check(heading, lines[0], former)
         for line in lines[1:]:
             batch = _batch(line)
-            if batch is not None and not any(_overlap(batch, other) for other in self.batches):
+            if batch is None or (scripted and batch.undecided is None):
+                continue
+            if not any(_overlap(batch, other) for other in self.batches):
                 self.batches.append(batch)
 
     def append(self, batch: Batch) -> None:

@@ -85,7 +85,8 @@ class SweptWrites(msgspec.Struct, frozen=True):
 class Sweep(msgspec.Struct, frozen=True, kw_only=True):
     """What N seeds came to. `failures`: each expectation that did not hold in every run.
 
-    `guided`: the shares are those of guided draws, no estimate of how often something happens.
+    `guided`: the shares are those of guided draws, no estimate of how often something happens. `left`: the lines
+    that scripts passed over in any run.
     """
 
     scenario: Scenario
@@ -94,6 +95,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
     writes: dict[str, SweptWrites]
     anomalies: dict[str, Share]
     failing: dict[str, Share]
+    left: tuple[str, ...] = ()
 
     @property
     def failures(self) -> tuple[str, ...]:
@@ -104,9 +106,9 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
         )
 
     @property
-    def passed(self) -> bool:
-        """Whether every expectation held in every run."""
-        return not self.failing
+    def passed(self) -> bool | None:
+        """Whether every expectation held in every run; None where none failed, but a line was passed over."""
+        return False if self.failing else None if self.left else True
 
     def to_json(self) -> dict[str, Any]:
         """The document of `failsim sweep --json`."""
@@ -118,6 +120,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
             "expected": self.scenario.expect.stated,
             "passed": self.passed,
             "failures": list(self.failures),
+            **({"left": list(self.left)} if self.left else {}),
             "writes": {
                 label: {"fates": self._shares(swept.fates), "causes": self._shares(swept.causes)}
                 for label, swept in self.writes.items()
@@ -160,7 +163,7 @@ def sweep(
         draws_votes=may_be_drawn(scenario),
         history=facts_digest(first),
     )
-    record = None if out is None else Record(out, heading, former=digest(first))
+    record = None if out is None else Record(out, heading, former=digest(first), scripted=scenario.scripted)
     done = [] if record is None else list(record.batches)
     missing = [(0, seeds)] if record is None else record.missing(seeds)
     many = jobs or cores()
@@ -257,7 +260,17 @@ def _swept(work: Work, seeds: int, batches: list[Batch]) -> Sweep:
         },
         anomalies=counted.shares(lambda outcome: outcome.anomalies),
         failing=counted.shares(lambda outcome: outcome.failures),
+        left=_left(batches, seeds),
     )
+
+
+def _left(batches: list[Batch], seeds: int) -> tuple[str, ...]:
+    """The lines that were passed over, in the order in which the seeds meet them."""
+    first: dict[str, int] = {}
+    for batch in sorted(batches, key=lambda each: each.first):
+        for line, seed in batch.undecided or ():
+            first.setdefault(line, seed)
+    return tuple(f"{line}, first with seed {seed}" for line, seed in first.items() if seed < seeds)
 
 
 class _Counted:

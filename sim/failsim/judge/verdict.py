@@ -265,9 +265,9 @@ class Verdict:
         return failures(self.monitor, self.fates, self.anomalies)
 
     @property
-    def passed(self) -> bool:
-        """Whether every expectation holds, and every step was run."""
-        return not self.failures
+    def passed(self) -> bool | None:
+        """Whether every expectation holds, and every step was run; None where none fails but a line was passed over."""
+        return False if self.failures else None if self.passed_over else True
 
     @property
     def ended_at(self) -> int:
@@ -348,7 +348,11 @@ class Verdict:
     @cached_property
     def passed_over(self) -> tuple[events.PassedOver, ...]:
         """The lines of a procedure that were not run, though they could change something: what it does is not known."""
-        return tuple(event for event in self.history if isinstance(event, events.PassedOver))
+        once: dict[object, events.PassedOver] = {}  # a loop comes by again and again
+        for event in self.history:
+            if isinstance(event, events.PassedOver):
+                once.setdefault((event.step, event.line, event.text, event.why), event)
+        return tuple(once.values())
 
     @cached_property
     def undecided(self) -> tuple[str, ...]:

@@ -64,7 +64,7 @@ def play(
     kept = all(write.fate is Fate.KEPT for write in cured.writes if write.label == lost.label)
     if not kept:
         outcome(cured, out)
-    return verdict.passed and kept
+    return verdict.passed is True and kept
 
 
 def with_cure(text: str, lost: WriteVerdict) -> str:

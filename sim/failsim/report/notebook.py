@@ -40,7 +40,7 @@ def run(verdict: Verdict) -> str:
         parts.append(f"<p>and {len(told) - MANY} more</p>")
     anomalies = [f"{each.kind} at {clock(each.at)}: {each.detail}" for each in verdict.anomalies]
     parts += [f"<p>{_text(line)}</p>" for line in anomalies[:MANY]]
-    parts += _failures(verdict.failures)
+    parts += _failures(verdict.failures) + _undecided(verdict.undecided)
     return "\n".join(parts)
 
 
@@ -61,8 +61,7 @@ def check(document: Document) -> str:
             for fate, shown in writes["fates"].items()
         )
         parts += [_table(("fate", "schedules", "what is other in the shortest"), rows)] if writes["fates"] else []
-    parts += _failures(document["failures"])
-    parts += [f"<p>Not decided: {_text(line)}</p>" for line in document["left"]]
+    parts += _failures(document["failures"]) + _undecided(document["left"])
     if document["passed"] and document["expected"]:
         parts.append("<p>✓ every expectation holds in every schedule: there is no other</p>")
     return "\n".join(parts)
@@ -86,7 +85,7 @@ def sweep(document: Document) -> str:
         parts.append(_table(("fate", "share", "95 % interval", "runs", "first seed"), rows))
         causes = ", ".join(f"{cause} {share['count']:,}" for cause, share in swept["causes"].items())
         parts += [f"<p>causes: {_text(causes)}</p>"] if causes else []
-    parts += _failures(document["failures"])
+    parts += _failures(document["failures"]) + _undecided(document.get("left", ()))
     return "\n".join(parts)
 
 
@@ -101,7 +100,7 @@ def loss_map(document: Document) -> str:
     parts.append(_table(("fate", "region"), rows))
     if len(regions) > MANY:
         parts.append(f"<p>and {len(regions) - MANY} more</p>")
-    parts += [f"<p>Not decided: {_text(line)}</p>" for line in document["left"]]
+    parts += _undecided(document["left"])
     return "\n".join(parts)
 
 
@@ -136,6 +135,10 @@ def _entry(entry: Entry, kept: set[str]) -> str:
 
 def _title(title: str, settings: str) -> str:
     return f"<p><b>{_text(title)}</b><br>{_text(settings)}</p>"
+
+
+def _undecided(lines: Iterable[str]) -> list[str]:
+    return [f"<p>Not decided: {_text(line)}</p>" for line in lines]
 
 
 def _failures(lines: Iterable[str]) -> list[str]:

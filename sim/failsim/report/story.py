@@ -60,7 +60,7 @@ def _golden(verdict: Verdict) -> Iterator[str]:
     yield _line(begin.scenario)
     seed = "" if begin.seed is None else f", seed {begin.seed}"
     yield f"profile {begin.profile}, policy {begin.policy}{seed}, {clock(verdict.ended_at)}"
-    yield "as expected" if verdict.passed else "NOT AS EXPECTED"
+    yield "NOT AS EXPECTED" if verdict.failures else "as expected"
     yield from (f"  {_line(failure)}" for failure in verdict.failures)
     writes = verdict.told
     for write in writes:

@@ -67,6 +67,8 @@ def _outcome(document: Document, out: Console) -> None:
         say(out, "That is no proof: other times were not drawn.", style="dim")
     for failure in document["failures"]:
         say(out, f"{sign['bad']} {failure}", style="bold red", hang=2)
+    for left in document.get("left", ()):
+        say(out, f"Not decided: {left}", style="yellow", hang=2)
 
 
 def _count(number: int, what: str) -> str:

@@ -102,9 +102,9 @@ NOTHING_EXPECTED = "Nothing was expected; 'expect:' in the scenario says what mu
 def outcome(verdict: Verdict, out: Console) -> None:
     """Whether it is as expected, and what is not."""
     sign = signs(out)
-    if verdict.passed and not verdict.begin.expect.stated:
+    if not verdict.failures and not verdict.begin.expect.stated:
         say(out, NOTHING_EXPECTED, style="yellow")
-    elif verdict.passed and not verdict.undecided:
+    elif verdict.passed:
         say(out, f"{sign['ok']} all expectations hold", style="green")
     for failure in verdict.failures:
         say(out, f"{sign['bad']} {failure}", style="bold red")

@@ -179,6 +179,11 @@ class Scenario(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         """Each node's registry when time starts: that of a machine that runs Windows, whose hives are there."""
         return {node: _with_hives(self.registry.get(node, EMPTY)) for node in self.cluster.nodes}
 
+    @property
+    def scripted(self) -> bool:
+        """Whether a step is a script, of which lines may be passed over."""
+        return any(isinstance(step.act, Script) for step in self.steps)
+
     @cached_property
     def database(self) -> KeyTree:
         """The cluster database when time starts, the stated checkpoints listed."""

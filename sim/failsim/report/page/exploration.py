@@ -31,6 +31,7 @@ def explored(document: Document, loss_map: Document | None, runs: Sequence[str])
     told = _swept(document) if "seeds" in document else _checked(document)
     return {
         **told,
+        "left": [legible(line) for line in document.get("left", ())],
         "passed": document["passed"],
         "expected": document["expected"],
         "failures": [legible(line) for line in document["failures"]],
@@ -45,7 +46,7 @@ def explored(document: Document, loss_map: Document | None, runs: Sequence[str])
 
 
 def _swept(document: Document) -> dict[str, Any]:
-    return {"unit": "seed", "total": document["seeds"], "complete": True, "left": [], "bounds": [], "labels": []}
+    return {"unit": "seed", "total": document["seeds"], "complete": True, "bounds": [], "labels": []}
 
 
 def _checked(document: Document) -> dict[str, Any]:
@@ -55,7 +56,6 @@ def _checked(document: Document) -> dict[str, Any]:
         "unit": "schedule",
         "total": document["schedules"],
         "complete": complete,
-        "left": [legible(line) for line in document["left"]],
         "bounds": [legible(line) for line in bounds(document["bounds"])],
         "labels": [
             {

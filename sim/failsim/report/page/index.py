@@ -17,8 +17,8 @@ from failsim.report.story import in_a_line
 
 def index(verdicts: Mapping[str, Verdict], reports: Mapping[str, Sequence[str]]) -> str:
     """The verdicts by the names of their pages; `reports`: the other files of each, by the same names."""
-    failed = sum(not verdict.passed for verdict in verdicts.values())
-    lines = sorted(verdicts.items(), key=lambda each: each[1].passed)
+    failed = sum(verdict.passed is False for verdict in verdicts.values())
+    lines = sorted(verdicts.items(), key=lambda each: (False, None, True).index(each[1].passed))
     return filled(
         "index.html",
         asset("index.js"),
@@ -39,7 +39,7 @@ def _row(page: str, verdict: Verdict, others: Sequence[str]) -> str:
 
 def _outcome(verdict: Verdict) -> tuple[str, str]:
     """As the page's style calls it, and in words."""
-    if not verdict.passed:
+    if verdict.failures:
         return "failed", "not as expected"
     if verdict.undecided:
         return "", "not decided"

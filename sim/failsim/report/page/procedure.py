@@ -63,7 +63,7 @@ def _summary(verdict: Verdict, *, proved: bool) -> str:
         return "Not every change survives the next failover."
     if verdict.passed_over:
         return "Nothing is promised: not every line was run."
-    if not verdict.passed:
+    if verdict.failures:
         return f"It does not do what it says: {verdict.failures[0]}"
     if not proved:
         return "This run loses nothing, but that is not proved of every schedule: see what this rests on."

@@ -1,0 +1,85 @@
+"""A line that is passed over takes the tick away, through whichever door a scenario is judged."""
+
+import json
+import zlib
+
+import failsim
+import pytest
+from failsim.cli import main
+
+SCENARIO = r"""
+scenario: An installer runs where the spooler is found offline
+cluster:
+  nodes: [NODE1, NODE2]
+  groups:
+    Print Group:
+      resources:
+        Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler']}
+registry:
+  all: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 80}}
+steps:
+  - at: {between: [10s, 70s]}
+    on: NODE1
+    script: |
+      if ((Get-ClusterResource Spooler).State -eq 'Offline') { foreach ($n in 1..3) { D:\setup.exe /q } }
+  - at: 50s
+    do: Stop-ClusterResource Spooler
+until: 80s
+expect:
+  anomalies: []
+"""
+LATE = SCENARIO.replace("{between: [10s, 70s]}", "70s")
+
+
+def called(capsys, tmp_path, text, command, *arguments):
+    file = tmp_path / "installer.yaml"
+    file.write_text(text, encoding="utf-8")
+    with pytest.raises(SystemExit) as end:
+        main([command, str(file), *arguments], prog_name="failsim")
+    return end.value.code or 0, capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("text", "call"),
+    [(LATE, "run"), (SCENARIO, "check"), (SCENARIO, "check --map step/1/1"), (SCENARIO, "sweep --seeds 20")],
+    ids=["run", "check", "map", "sweep"],
+)
+def test_it_is_said_once_and_nothing_is_decided(capsys, tmp_path, text, call):
+    status, out = called(capsys, tmp_path, text, *call.split())
+    assert (status, out.count("line 1 was not run"), "✓" in out) == (3, 1, False)
+    assert json.loads(called(capsys, tmp_path, text, *call.split(), "--json")[1])["passed"] is None
+
+
+@pytest.mark.ci
+def test_nor_is_it_on_real_processes(capsys, tmp_path):
+    always = LATE.replace("-eq 'Offline'", "-ne 'Unknown'")
+    assert called(capsys, tmp_path, always, "live", "--dir", str(tmp_path / "nodes"))[0] == 3
+
+
+def test_a_failure_stays_one():
+    failing = failsim.loads(LATE.replace("anomalies: []", "resources: {Spooler: {state: Online}}"))
+    assert (failsim.run(failing).passed, failsim.sweep(failing, seeds=2).passed) == (False, False)
+
+
+def test_a_notebook_says_it():
+    late = failsim.loads(LATE)
+    for each in (failsim.run(late), failsim.sweep(late, seeds=2)):
+        assert "Not decided: line 1 was not run" in each._repr_html_()
+
+
+def test_a_sweep_names_the_first_seed_and_only_its_own(tmp_path):
+    scenario = failsim.loads(SCENARIO.replace("at: 50s", "at: 62s"))
+    first = next(seed for seed in range(60) if failsim.run(scenario, seed=seed).passed_over)
+    (left,) = failsim.sweep(scenario, seeds=60, out=tmp_path).left
+    assert left.endswith(f"first with seed {first}")
+    assert failsim.sweep(scenario, seeds=first, out=tmp_path).passed is True
+
+
+def test_a_folder_that_did_not_keep_such_lines_is_swept_again(tmp_path):
+    scenario, log = failsim.loads(SCENARIO), tmp_path / "sweep.log"
+    whole = failsim.sweep(scenario, seeds=20, out=tmp_path)
+    heading, *batches = log.read_bytes().splitlines(keepends=True)
+    older = [json.dumps(json.loads(line.partition(b" ")[2])[:3]).encode() for line in batches]
+    log.write_bytes(heading + b"".join(b"%08x %b\n" % (zlib.crc32(line), line) for line in older))
+    assert whole.left
+    assert failsim.sweep(scenario, seeds=20, out=tmp_path).to_json() == whole.to_json()
