@@ -83,3 +83,22 @@ def test_a_folder_that_did_not_keep_such_lines_is_swept_again(tmp_path):
     log.write_bytes(heading + b"".join(b"%08x %b\n" % (zlib.crc32(line), line) for line in older))
     assert whole.left
     assert failsim.sweep(scenario, seeds=20, out=tmp_path).to_json() == whole.to_json()
+
+
+@pytest.mark.parametrize(
+    ("before", "passed"),
+    [
+        ("$stop = $true; function f { $global:stop = $false }; f", None),
+        ("$global:stop = $true; $script:stop = $true; $global:stop = $false", None),
+        ("$global:stop = $true; function f { $global:stop = $false; $stop = $true }; f", True),
+        ("$stop = $true; function f { $script:stop = $false }; f", True),
+        ("$stop = $true; Set-Variable stop $false -Scope Global", None),
+        ("$other = 1; $global:other = 2", True),
+        ("reg query HKLM\\SOFTWARE; $global:LASTEXITCODE = 0; $stop = $LASTEXITCODE", True),
+        ("$global:ErrorActionPreference = 'Stop'; $stop = $ErrorActionPreference -ne 'Stop'", True),
+    ],
+)
+def test_a_variable_that_is_both_global_and_the_scripts_own_decides_nothing(before, passed):
+    line = next(each.strip() for each in LATE.splitlines() if "setup.exe" in each)
+    script = f"{before}; if ($stop) {{ Start-ClusterResource Spooler }}"
+    assert failsim.run(failsim.loads(LATE.replace(line, script))).passed is passed

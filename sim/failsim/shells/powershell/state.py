@@ -402,7 +402,8 @@ class Shell:
             scope.kinds[plain] = kind
         if plain in scope.kinds and value is not NOTHING:
             value = converted(scope.kinds[plain], value)
-        scope.variables[plain] = value
+        mixed = scope is scope.root and _mixes(scope, plain, is_global=bool(colon) and space == "global")
+        scope.variables[plain] = Unknown(_MIXED.format(plain)) if mixed else value
         return value
 
     # --- calls
@@ -443,3 +444,19 @@ class Shell:
     def say(self, text: str, output: str, status: int = 0) -> None:
         """Something that whoever reads the run should see."""
         self.frames.append(Then("nothing", [], Say(text, output, f"line {self.line()}", status)))
+
+
+_MIXED = "depends on how the script is started, as it sets both ${0} and $global:{0}; '$script:{0}' for both would not"
+
+
+def _mixes(root: Scope, name: str, *, is_global: bool) -> bool:
+    """Note that a variable is set; whether it has been both as the script's own and as a global one.
+
+    They are two where the script is called by its name, and one where it is pasted or dot-sourced (about_Scopes).
+    """
+    mark, variables = f"*global {name}", root.variables
+    if is_global:
+        return bool(variables.setdefault(mark, name in variables))
+    if mark in variables:
+        variables[mark] = True
+    return mark in variables

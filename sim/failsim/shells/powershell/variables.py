@@ -70,7 +70,8 @@ def _set_variable(shell: Shell, stage: Stage, item: Any) -> None:
         return
     if stage.given.get("Force"):
         scope.variables.pop(f"*constant {name}", None)
-    shell.assign(name, value, scope=scope)
+    is_global = text_of(stage.given.get("Scope")).lower() == "global"
+    shell.assign(f"global:{name}" if is_global else name, value, scope=scope)
     if any(word in text_of(stage.given.get("Option")).lower() for word in ("readonly", "constant")):
         scope.variables[f"*constant {name}"] = True
 
