@@ -217,6 +217,7 @@ SET = r"Set-ItemProperty -LiteralPath 'HKLM:\SOFTWARE\Contoso' -Name "
             "Rename Mode to RunMode.",
             "Rename-ItemProperty -LiteralPath 'HKLM:\\SOFTWARE\\Contoso' -Name 'Mode' -NewName 'RunMode'",
         ),
+        ("Right-click Mode, Rename, type .", None),
         ("Port must be 8080.", None),
         ("Increase the number of ports to 8.", None),
         ("Port: 8080", None),

@@ -361,11 +361,13 @@ class Editor:
         data = right[0] if right else "0" if makes.endswith("Word") else ""
         return [f"{self._set(names[0], data)} -Type {makes}"]
 
-    def _rename(self, left: list[str], right: list[str]) -> list[str]:
-        """A new name, or what gets one with the next that is typed."""
+    def _rename(self, left: list[str], right: list[str]) -> list[str] | None:
+        """A new name, or what gets one with the next that is typed; None: what is typed is not said."""
         if not right and not self.renames:
             self.chosen, self.renames = (left[0] if left else self.chosen), True
             return []
+        if not right and not left:
+            return None
         old, new = (left[0] if right and left else self.chosen), (right or left)[0]
         self.renames, self.chosen = False, new
         if self._is_key(old):
