@@ -85,6 +85,7 @@ NOTHING = Block(())
 DEEPEST = 60
 BLANK = " \t,;=\v\f\u00a0"
 COMPARISONS = ("equ", "neq", "lss", "leq", "gtr", "geq")
+_WORD = re.compile(r"[A-Za-z]+(?=[\s(/,;=\"%!]|\Z)")
 _SIGN = re.compile(r"&&?|\|\|?")
 _ORDINARY = re.compile(r'[^\n"^&|)<>]+')
 
@@ -134,7 +135,7 @@ class _Reader:
 
     def word(self) -> str:
         """The word that begins here, in small letters; it is not taken."""
-        found = re.compile(r"[A-Za-z]+(?=[\s(/,;=\"%!]|\Z)").match(self.text, self.at)
+        found = _WORD.match(self.text, self.at)
         return "" if found is None else found[0].lower()
 
     # --- what joins commands, from the loosest to the tightest
