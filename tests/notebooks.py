@@ -77,7 +77,7 @@ def _joined(outputs: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
     printed: dict[str, Any] | None = None
     for output in outputs:
         if printed is not None and output["output_type"] == "stream" and output["name"] == printed["name"]:
-            printed["text"] += output["text"]
+            printed["text"] = "".join([*printed["text"], *output["text"]]).splitlines(keepends=True)
             continue
         if printed is not None:
             yield printed
