@@ -81,7 +81,7 @@ class Work(msgspec.Struct, frozen=True):
         try:
             told = self.told(seed)
             verdict = Verdict(told.history, monitor=told.monitor)
-            return outcome(verdict), verdict.undecided
+            return outcome(verdict), verdict.undecided if self.scenario.scripted else ()
         except AssertionError as broken:
             return Outcome(failures=(f"failsim broke a rule of its own, please report it: {broken}",)), ()
 

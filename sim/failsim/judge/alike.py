@@ -171,7 +171,7 @@ def _amiss(monitor: Monitor, names: Names, ahead: Ahead) -> object:
     first: dict[str, str] = {}
     for each in amiss.found:
         first.setdefault(each.kind, "" if monitor.begin.expect.anomalies is None else each.detail)
-    used = [save for _, save in amiss.used.values() if save.writes]
+    used = [save for _, save in amiss.used.values()]
     read = {(physical(save.key), names[write][0]) for save in used for write in save.writes}
     of_single_writes = (
         frozenset(first.items()),

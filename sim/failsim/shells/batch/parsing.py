@@ -86,6 +86,7 @@ DEEPEST = 60
 BLANK = " \t,;=\v\f\u00a0"
 COMPARISONS = ("equ", "neq", "lss", "leq", "gtr", "geq")
 _WORD = re.compile(r"[A-Za-z]+(?=[\s(/,;=\"%!]|\Z)")
+_REDIRECTS = re.compile(r"\d?[<>]")
 _SIGN = re.compile(r"&&?|\|\|?")
 _ORDINARY = re.compile(r'[^\n"^&|)<>]+')
 
@@ -212,7 +213,7 @@ class _Reader:
                 raise UnexpectedError(f"{self.peek()} stands where a command would")
         redirects = []
         self.skip(" \t")
-        while found := re.compile(r"\d?[<>]").match(self.text, self.at):
+        while found := _REDIRECTS.match(self.text, self.at):
             self.at = found.end() - 1
             redirects.append(self.redirect(found[0][:-1], inside))
             self.skip(" \t")
