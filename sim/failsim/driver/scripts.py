@@ -20,12 +20,14 @@ from failsim.driver.registry_commands import begin_edits
 from failsim.driver.things import look
 from failsim.driver.world import Performers, World
 from failsim.history import events
+from failsim.history.account import Entry, Location, Status
 from failsim.scenario.command import RegistryRequest, SetParameters
 from failsim.scenario.model import Do, Script
-from failsim.shells.machine import Answer, Ask, Clock, End, Enter, Look, PassOver, Pause, Say
+from failsim.shells.machine import Answer, Ask, Clock, End, Enter, Look, Note, PassOver, Pause, Say
 from failsim.shells.surroundings import Surroundings, names_of
 from failsim.shells.watching import watched
 from msgspec import Struct
+from msgspec.structs import replace
 
 PAUSE = 10_000
 """Microseconds; so a loop that waits for a state without sleeping does not stand still."""
@@ -89,7 +91,9 @@ def _begin(world: World, _: Running, effect: Begin) -> None:
     act = world.steps[effect.index].act
     assert isinstance(act, Script)
     registry = world.machines[act.node].registry.root
-    found = Surroundings(names_of(world.plan), act.node, act.files, registry, code_page=act.code_page)
+    found = Surroundings(
+        names_of(world.plan), act.node, act.files, registry, code_page=act.code_page, inputs=act.inputs
+    )
     world.scripts[effect.index] = Playing(watched(act.shell, act.text, found), act.node)
 
 
@@ -99,8 +103,12 @@ def _resume(world: World, running: Running, effect: Resume) -> Ask:
     if not playing.gone:
         playing.machine.disks = disks(world)
         asked = playing.machine.resume(playing.answer)
-    while isinstance(asked, Clock):
-        asked = playing.machine.resume(Answer(now=world.plan.starts_at + world.now))
+    while isinstance(asked, Clock | Note):
+        if isinstance(asked, Note):
+            world.recorder.ledger.note(replace(asked.entry, step=effect.index + 1))
+            asked = playing.machine.resume(Answer())
+        else:
+            asked = playing.machine.resume(Answer(now=world.plan.starts_at + world.now))
     if not playing.gone:
         world.files = playing.machine.disks.files
     playing.ask, playing.answer = asked, Answer()
@@ -112,6 +120,10 @@ def _resume(world: World, running: Running, effect: Resume) -> Ask:
         case PassOver(line=line, text=text, why=why):
             fields = {"step": effect.index + 1, "line": line, "text": text, "why": why}
             world.report(running, events.PassedOver, playing.node, **fields)
+            entry = Entry(
+                Status.UNRESOLVED, asked.location or Location(line), text, why, asked.remedy, effect.index + 1
+            )
+            world.recorder.ledger.note(entry)
         case End(status=status, why=why) if why:
             act = world.steps[effect.index].act
             assert isinstance(act, Script)
@@ -138,6 +150,7 @@ def _enter(world: World, running: Running, effect: EnterCommand) -> Asked:
     else:
         started = ask_cluster(world, effect.index, asked.command, node)
     running.because = (started.command,)
+    world.recorder.ledger.locate(started.command, asked.location or Location(playing.machine.reached))
     return started
 
 

@@ -21,6 +21,7 @@ from failsim.driver.reached import KEYS
 from failsim.driver.registry_commands import begin_edits
 from failsim.driver.scripts import Begin, RunScript
 from failsim.driver.world import Landings, Performers, World
+from failsim.history.account import Location
 from failsim.scenario.command import FOREVER, STATE_WAIT, AddCheckpoints, Command, RegistryRequest, SetParameters, Shell
 from failsim.scenario.model import After, App, At, Do, Fault, Script, Step
 from msgspec import Struct
@@ -173,6 +174,7 @@ def _type(world: World, running: Running, effect: Type) -> Asked:
     else:
         asked = ask(world, effect.index, command, node_for(world, act, command))
     running.because = (asked.command,)
+    world.recorder.ledger.locate(asked.command, Location(step.place.line))
     if command.shell is Shell.CLUSTER and asked.wait == STATE_WAIT and not _is_followed(world, effect):
         return replace(asked, wait=None)
     return asked

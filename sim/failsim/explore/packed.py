@@ -85,9 +85,10 @@ def _unpacked(value: Any) -> Any:
 
 
 def _struct(rest: list[Any]) -> Any:
+    """A struct. Fields that a later release added stand last, and take their defaults when older bytes lack them."""
     kind = _types()[rest[0]]
     assert issubclass(kind, msgspec.Struct), f"{rest[0]} has no fields"
-    return kind(**dict(zip(kind.__struct_fields__, map(_unpacked, rest[1:]), strict=True)))
+    return kind(**dict(zip(kind.__struct_fields__[: len(rest) - 1], map(_unpacked, rest[1:]), strict=True)))
 
 
 _KINDS: dict[str, Callable[[list[Any]], Any]] = {

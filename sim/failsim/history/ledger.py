@@ -17,6 +17,7 @@ from itertools import chain
 from typing import Any, Self
 
 import msgspec
+from failsim.history.account import Entry, Location
 from failsim.history.events import (
     AnyEvent,
     Begin,
@@ -149,6 +150,12 @@ class Ledger:
         """The event with `replaced`, `writes` and `undone` filled in; the ledger moves on by it."""
         taker = _TAKERS.get(type(event))
         return event if taker is None else taker(self, event)
+
+    def note(self, entry: Entry) -> None:
+        """Take an entry of the account. Only a ledger that judges keeps it."""
+
+    def locate(self, command: int, location: Location) -> None:
+        """Take the source location of a command, by its event's id. Only a ledger that judges keeps it."""
 
     # --- one method for each kind of event that moves data ------------------------------------------------
 

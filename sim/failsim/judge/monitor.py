@@ -21,6 +21,7 @@ from typing import Any, Self
 
 import msgspec
 from failsim.history import events
+from failsim.history.account import Entry, Location
 from failsim.history.events import AnyEvent, Trigger
 from failsim.history.ledger import DATABASE, HistoryError, Ledger
 from failsim.judge.anomalies import Amiss
@@ -50,6 +51,8 @@ class Monitor(Ledger):
         self.begin = begin
         self.courses: dict[int, Course] = {}
         self.commands: dict[int, events.Command] = {}
+        self.account: dict[Entry, None] = {}
+        self.locations: dict[int, Location] = {}
         self.refused: dict[int, events.ErrorCode] = {}
         self.resources = dict(begin.resources)
         self.deleted: frozenset[str] = frozenset()
@@ -86,6 +89,14 @@ class Monitor(Ledger):
         if reader is not None:
             reader(self, event)
         return event
+
+    def note(self, entry: Entry) -> None:
+        """Keep an entry of the account, once."""
+        self.account[entry] = None
+
+    def locate(self, command: int, location: Location) -> None:
+        """Keep the source location of a command."""
+        self.locations[command] = location
 
     # --- what is asked of it ------------------------------------------------------------------------------
 

@@ -11,6 +11,7 @@ from functools import cached_property
 from typing import Any
 
 from failsim.history import events
+from failsim.history.account import Entry, Location, Status
 from failsim.history.events import AnyEvent
 from failsim.history.lines import digest
 from failsim.history.verdict import Cause, Fate
@@ -62,6 +63,12 @@ class WriteVerdict:
         if self.others:
             first = f"{first.removesuffix('.')}, and {self.others:,} more by the same command."
         return first, *rest
+
+    @property
+    def location(self) -> Location | None:
+        """Where its command is written; None for a history that was read from a file."""
+        monitor = self._verdict.monitor
+        return monitor.locations.get(monitor.courses[self.id].event.command)
 
     @property
     def doubt(self) -> str | None:
@@ -267,7 +274,7 @@ class Verdict:
     @property
     def passed(self) -> bool | None:
         """Whether every expectation holds, and every step was run; None where none fails but a line was passed over."""
-        return False if self.failures else None if self.passed_over else True
+        return False if self.failures else None if self.unresolved else True
 
     @property
     def ended_at(self) -> int:
@@ -345,23 +352,57 @@ class Verdict:
             if name not in monitor.deleted
         }
 
+    def _entries(self, status: Status) -> tuple[Entry, ...]:
+        return tuple(entry for entry in self.monitor.account if entry.status is status)
+
+    @cached_property
+    def unresolved(self) -> tuple[Entry, ...]:
+        """The commands that could change something and whose effect is unknown. Any of them rules out a pass."""
+        found = self._entries(Status.UNRESOLVED)
+        known = {(each.step, each.text, each.why) for each in found}
+        recorded = (  # a history from a file has no account
+            Entry(Status.UNRESOLVED, Location(event.line), event.text, event.why, step=event.step)
+            for event in self.history
+            if isinstance(event, events.PassedOver) and (event.step, event.text, event.why) not in known
+        )
+        return *found, *dict.fromkeys(recorded)
+
+    @property
+    def not_reached(self) -> tuple[Entry, ...]:
+        """The commands that could change something and did not run, each for a known reason."""
+        return self._entries(Status.NOT_REACHED)
+
+    @property
+    def assumptions(self) -> tuple[Entry, ...]:
+        """What the result assumes about single commands, such as those that the user declared harmless."""
+        return self._entries(Status.ASSUMED)
+
     @cached_property
     def passed_over(self) -> tuple[events.PassedOver, ...]:
-        """The lines of a procedure that were not run, though they could change something: what it does is not known."""
-        once: dict[object, events.PassedOver] = {}  # a loop comes by again and again
-        for event in self.history:
-            if isinstance(event, events.PassedOver):
-                once.setdefault((event.step, event.line, event.text, event.why), event)
-        return tuple(once.values())
+        """The unresolved commands as events. Those that only the account has get the id and time of the last event."""
+        recorded = {
+            (event.step, event.line, event.text, event.why): event
+            for event in reversed(self.history)
+            if isinstance(event, events.PassedOver)
+        }
+        last = self.history[-1]
+        return tuple(
+            recorded.get((step, line, text, why))
+            or events.PassedOver(
+                id=last.id, at=last.at, node=None, because=(), step=step, line=line, text=text, why=why
+            )
+            for step, line, text, why in dict.fromkeys(
+                (each.step, each.location.main_line, each.text, each.why) for each in self.unresolved
+            )
+        )
 
     @cached_property
     def undecided(self) -> tuple[str, ...]:
         """The same in words, a line each. With one of them there is no tick, whatever expectations hold."""
-        ran = {(write.label or "").partition(" on ")[0] for write in self.writes} if self.passed_over else set()
+        ran = {write.location for write in self.writes} if self.unresolved else set()
         return tuple(
-            f"line {each.line} {'is in doubt' if f'line {each.line}' in ran else 'was not run'}: "
-            f"{each.text} ({each.why})"
-            for each in self.passed_over
+            f"{each.location} {'is in doubt' if each.location in ran else 'was not run'}: {each.text} ({each.why})"
+            for each in self.unresolved
         )
 
     def to_json(self) -> dict[str, Any]:
@@ -386,7 +427,15 @@ class Verdict:
             "registry": self._registry(),
             "history_sha256": digest(self.history),
             "replay": self.replay,
-            **({"passed_over": _passed_over(self.passed_over)} if self.passed_over else {}),
+            **{
+                name: [entry.to_json() for entry in entries]
+                for name, entries in (
+                    ("passed_over", self.unresolved),
+                    ("not_reached", self.not_reached),
+                    ("assumptions", self.assumptions),
+                )
+                if entries
+            },
             **({} if self.diverged is None else {"diverged": self.diverged}),
         }
 
@@ -431,7 +480,3 @@ def _flat(tree: KeyTree) -> dict[str, Any]:
         for names, key in tree.walk()
         for name, value in key.values.items()
     }
-
-
-def _passed_over(lines: Sequence[events.PassedOver]) -> list[dict[str, Any]]:
-    return [{"line": each.line, "text": each.text, "why": each.why} for each in lines]

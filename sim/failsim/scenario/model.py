@@ -16,6 +16,7 @@ from failsim.cluster.profile import Profile, Span
 from failsim.history.expect import Expect
 from failsim.registry import EMPTY, KeyPath, KeyTree
 from failsim.scenario.command import Command
+from failsim.shells.inputs import Inputs
 from failsim.text import WESTERN
 
 
@@ -73,7 +74,7 @@ class Script(msgspec.Struct, frozen=True):
 
     `shell`: `powershell` or `cmd`. `name`: how people call the text. `pace`: what passes after each command, where
     somebody types it. `files`: those that it names, by their names in small letters. `code_page`: that of files in
-    ANSI.
+    ANSI. `inputs`: what the user supplies.
     """
 
     shell: str
@@ -83,6 +84,7 @@ class Script(msgspec.Struct, frozen=True):
     pace: Span = 0
     files: dict[str, bytes] = {}
     code_page: int = WESTERN
+    inputs: Inputs = Inputs()
 
 
 class Fault(msgspec.Struct, frozen=True):

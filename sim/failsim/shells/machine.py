@@ -9,9 +9,11 @@ from __future__ import annotations
 
 from typing import Any, Protocol
 
+from failsim.history.account import Entry, Location
 from failsim.scenario.command import Command
 from failsim.shells.disks import Disks
 from msgspec import Struct
+from msgspec.structs import replace
 
 
 class Thing(Struct, frozen=True):
@@ -36,6 +38,7 @@ class Enter(Struct, frozen=True):
 
     `label`: the name of its writes: `line 7`, `line 7 on NODE2`. `node` None: where the script runs.
     `job`: the number of what types it beside the script, or 0; `awaited`: the jobs that are known to have ended.
+    `location`: where the command is written; None: on the line that the machine has reached.
     """
 
     command: Command
@@ -43,6 +46,7 @@ class Enter(Struct, frozen=True):
     node: str | None = None
     job: int = 0
     awaited: tuple[int, ...] = ()
+    location: Location | None = None
 
 
 class Look(Struct, frozen=True):
@@ -72,21 +76,46 @@ class Say(Struct, frozen=True):
 
 
 class PassOver(Struct, frozen=True):
-    """Say that what stands on this line is not run, though it could change a registry, a service or the cluster."""
+    """Say that what stands on this line is not run, though it could change a registry, a service or the cluster.
+
+    It becomes an event and an unresolved entry of the account. `location` None: that line of the procedure itself.
+    `remedy`: the option that would settle it; empty: the general advice.
+    """
 
     line: int
     text: str
     why: str
+    location: Location | None = None
+    remedy: str = ""
+
+
+class Note(Struct, frozen=True):
+    """Add this entry to the account. It takes no time and leaves no event."""
+
+    entry: Entry
 
 
 class End(Struct, frozen=True):
-    """The script is over, with this exit status. `why`: what ended it before its end, for people."""
+    """The script is over, with this exit status. `why`: what ended it before its end, for people.
+
+    `accounted`: the shell has noted every command that could change something and was not executed.
+    """
 
     status: int = 0
     why: str = ""
+    accounted: bool = False
 
 
-Ask = Enter | Look | Pause | Clock | Say | PassOver | End
+Ask = Enter | Look | Pause | Clock | Say | PassOver | Note | End
+
+
+def nested(asked: Ask, caller: Location) -> Ask:
+    """What a nested shell asks for, with its location as seen from the shell that started it at `caller`."""
+    if isinstance(asked, Note):
+        return Note(replace(asked.entry, location=asked.entry.location.within(caller)))
+    if isinstance(asked, Enter | PassOver):
+        return replace(asked, location=caller if asked.location is None else asked.location.within(caller))
+    return asked
 
 
 NOT_THERE = "ERROR_FILE_NOT_FOUND"

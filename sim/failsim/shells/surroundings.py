@@ -12,6 +12,7 @@ from failsim.scenario.command import CompareKeys, QueryKey
 from failsim.scenario.words import CommandError, Files, Names, show
 from failsim.shells import windows
 from failsim.shells.disks import Beside, Content, Disks, Written, bytes_of
+from failsim.shells.inputs import Inputs
 from failsim.shells.windows import FOLDER, has_file
 from failsim.text import WESTERN
 from msgspec import Struct
@@ -39,6 +40,7 @@ class Surroundings(Struct, frozen=True):
     They are on every node (assumed: whoever runs it there has them there). `registry`: the node's as a scenario lists
     it; None: there is no more than a script finds.
     `code_page`: that of files in ANSI. `several`: the text is one of several, of which others may leave files for it.
+    `inputs`: what the user supplies.
     """
 
     names: Names
@@ -47,6 +49,7 @@ class Surroundings(Struct, frozen=True):
     registry: KeyTree | None = None
     code_page: int = WESTERN
     several: bool = False
+    inputs: Inputs = Inputs()
 
     def readers(self, disks: Disks, node: str) -> Files:
         """How commands that run on this node read files: None is for one that the world has written, or nobody.

@@ -1,0 +1,66 @@
+"""The account of a run's scripts: commands that are unresolved or were not reached, and what was assumed.
+
+The account is kept beside the history and is no part of it, because stored tokens and sweeps depend on the history.
+"""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from typing import Any
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+
+class Location(Struct, frozen=True, order=True):
+    """A line of a procedure, or of a file that it calls.
+
+    `file` is empty for the procedure itself. Otherwise `called_at` is the procedure's line that leads to the file.
+    """
+
+    line: int
+    file: str = ""
+    called_at: int = 0
+
+    def __str__(self) -> str:
+        return f"{self.file} line {self.line}" if self.file else f"line {self.line}"
+
+    @property
+    def main_line(self) -> int:
+        """The line of the procedure itself."""
+        return self.called_at if self.file else self.line
+
+    def within(self, caller: Location) -> Location:
+        """This location in a nested shell, as seen from outside. Text that is in no file counts as its caller."""
+        return replace(self, called_at=caller.main_line) if self.file else caller
+
+    def to_json(self) -> dict[str, Any]:
+        """`line` is always the procedure's own; `called_file` and `called_line` are added for another file."""
+        return {"line": self.main_line, **({"called_file": self.file, "called_line": self.line} if self.file else {})}
+
+
+class Status(StrEnum):
+    """Why a command is in the account. Commands that were executed and modelled are in the history instead."""
+
+    UNRESOLVED = "unresolved"
+    NOT_REACHED = "not reached"
+    ASSUMED = "assumed"
+
+
+class Entry(Struct, frozen=True, order=True):
+    """One command, as written, and the reason for its status.
+
+    `remedy` tells the user which option would settle an unresolved command. `step` counts from 1; the driver sets it.
+    """
+
+    status: Status
+    location: Location
+    text: str
+    why: str
+    remedy: str = ""
+    step: int = 0
+
+    def to_json(self) -> dict[str, Any]:
+        """The entry as `passed_over`, `not_reached` and `assumptions` list it."""
+        remedy = {"remedy": self.remedy} if self.remedy else {}
+        return {**self.location.to_json(), "text": self.text, "why": self.why, **remedy}

@@ -1,0 +1,20 @@
+"""What the user supplies to a script without editing it."""
+
+from __future__ import annotations
+
+from msgspec import Struct
+
+
+class Inputs(Struct, frozen=True):
+    """Arguments, environment variables, and commands that the user declares harmless.
+
+    `arguments`: the words of a command line, as after `powershell -File script.ps1` or `script.cmd`.
+    `call`: a PowerShell command that runs after the script has defined its functions.
+    `environment`: variables of the node on which the script starts, by their names in lower case.
+    `harmless`: names of commands that failsim does not model and may skip.
+    """
+
+    arguments: tuple[str, ...] = ()
+    call: str = ""
+    environment: dict[str, str] = {}
+    harmless: tuple[str, ...] = ()
