@@ -59,10 +59,11 @@ class Stage:
     """A command within a pipeline. `does`: the cmdlet, `function` or `program`; `given`: its arguments by parameter.
 
     `out`: where its output goes: a list, the next stage, or None: the screen. `kept`: what it remembers from one object
-    to the next. `full`: it takes no more. `errors`: what its `-ErrorVariable` holds.
+    to the next. `full`: it takes no more. `errors`: what its `-ErrorVariable` holds. `harmless`: the cmdlet has
+    found that it changes nothing that matters for the current object, such as a file instead of a key.
     """
 
-    __slots__ = ("action", "call", "does", "errors", "full", "given", "kept", "out", "scope", "where")
+    __slots__ = ("action", "call", "does", "errors", "full", "given", "harmless", "kept", "out", "scope", "where")
 
     def __init__(self, call: Any, out: Any) -> None:
         self.call = call  # an Invocation; None where a method was called
@@ -71,6 +72,7 @@ class Stage:
         self.given: dict[str, Any] = {}
         self.kept: list[Any] = []
         self.full = False
+        self.harmless = False
         self.errors: list[Any] | None = None
         self.action = ""
         self.scope: Scope | None = None
