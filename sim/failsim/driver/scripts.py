@@ -103,12 +103,8 @@ def _resume(world: World, running: Running, effect: Resume) -> Ask:
     if not playing.gone:
         playing.machine.disks = disks(world)
         asked = playing.machine.resume(playing.answer)
-    while isinstance(asked, Clock | Note):
-        if isinstance(asked, Note):
-            world.recorder.ledger.note(replace(asked.entry, step=effect.index + 1))
-            asked = playing.machine.resume(Answer())
-        else:
-            asked = playing.machine.resume(Answer(now=world.plan.starts_at + world.now))
+    while (answer := _answer_at_once(world, effect.index, asked)) is not None:
+        asked = playing.machine.resume(answer)
     if not playing.gone:
         world.files = playing.machine.disks.files
     playing.ask, playing.answer = asked, Answer()
@@ -129,6 +125,19 @@ def _resume(world: World, running: Running, effect: Resume) -> Ask:
             assert isinstance(act, Script)
             _tell(world, running, effect.index, act.name, status, why)
     return asked
+
+
+def _answer_at_once(world: World, index: int, asked: Ask) -> Answer | None:
+    """The answer to an ask that takes no time and leaves no event; None for any other."""
+    match asked:
+        case Clock():
+            return Answer(now=world.plan.starts_at + world.now)
+        case Note(entry=entry):
+            world.recorder.ledger.note(replace(entry, step=index + 1))
+            return Answer()
+        case Look(instant=True):
+            return look(world, asked.node or world.scripts[index].node, asked.command)
+    return None
 
 
 def _tell(world: World, running: Running, index: int, text: str, status: int, output: str) -> None:

@@ -21,7 +21,7 @@ from failsim.shells.batch import variables
 from failsim.shells.batch.programs import STARTERS
 from failsim.shells.copying import TOOLS
 from failsim.shells.disks import RunFile
-from failsim.shells.machine import Answer, Ask, End, Enter, Look, PassOver, Pause, Say
+from failsim.shells.machine import Answer, Ask, End, Enter, Look, Note, PassOver, Pause, Say
 from failsim.shells.starting import start
 from failsim.shells.surroundings import WHETHER_THERE, Surroundings, SyntaxProblem
 from msgspec import Struct
@@ -88,7 +88,7 @@ def pieces(line: str, shell: str, names: Names, node: str) -> list[Piece] | None
 def foreseen(shell: str, text: str, around: Surroundings) -> tuple[Ask, ...] | None:
     """What a text has typed, whatever comes of it; None: that depends on what it finds."""
     well, badly = _ways(shell, text, around)
-    return None if well != badly or any(isinstance(ask, Look) for ask in well or ()) else well
+    return None if well != badly or any(isinstance(ask, Look | Note) for ask in well or ()) else well
 
 
 def follows(shell: str, text: str, around: Surroundings) -> bool:
@@ -98,7 +98,7 @@ def follows(shell: str, text: str, around: Surroundings) -> bool:
     and what is wrong.
     """
     ways = _ways(shell, text, replace(around, several=True))
-    told = [ask for way in ways for ask in way or ()]
+    told = [ask for way in ways for ask in way or () if not isinstance(ask, Note)]
     not_run = (ask for ask in told if isinstance(ask, PassOver))
     left = next((ask for ask in not_run if not ask.why.endswith(WHETHER_THERE)), None)
     if left is not None and tool_of(split(left.text)[0]) in STARTERS:
@@ -124,10 +124,10 @@ def _asks(machine: Any, around: Surroundings, answer: Answer) -> tuple[Ask, ...]
     machine.disks = replace(machine.disks, leads=dict.fromkeys(around.names.networks, around.node))
     asked = machine.resume(None)
     while not isinstance(asked, End):
-        if len(found) == MOST or not isinstance(asked, Enter | Pause | PassOver | Say | Look):
+        if len(found) == MOST or not isinstance(asked, Enter | Pause | PassOver | Say | Look | Note):
             return None
         finds = isinstance(asked, Look) and not isinstance(asked.command.request, Nothing)
-        if finds or isinstance(asked, Enter | Pause | PassOver):
+        if finds or isinstance(asked, Enter | Pause | PassOver | Note):
             found.append(asked)
         if isinstance(asked, Enter) and isinstance(asked.command.request, ExportKey | SaveKey) and not answer.status:
             saves, node = asked.command.request, asked.node or around.node

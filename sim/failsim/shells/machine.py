@@ -50,10 +50,14 @@ class Enter(Struct, frozen=True):
 
 
 class Look(Struct, frozen=True):
-    """Run a command that only reads; its answer has `things` as well, and no event tells of it."""
+    """Run a command that only reads; its answer has `things` as well, and no event tells of it.
+
+    `instant`: it takes no simulated time, so the history is the same as without it.
+    """
 
     command: Command
     node: str | None = None
+    instant: bool = False
 
 
 class Pause(Struct, frozen=True):

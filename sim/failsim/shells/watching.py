@@ -12,10 +12,12 @@ from importlib import import_module
 
 from failsim.history.events import CHANGED_NOTHING
 from failsim.scenario.command import RegistryRequest, SetValue
+from failsim.shells.accounting import settled
 from failsim.shells.harmless import only_reads
 from failsim.shells.machine import Answer, Ask, End, Enter, Machine, PassOver, Say
 from failsim.shells.starting import SHELLS, start
 from failsim.shells.surroundings import Surroundings
+from msgspec.structs import replace
 
 _OF_STATES = re.compile(
     r"(?:\w+-(?:Cluster\w*|Service|Computer)|function|filter|net1?|sc|cluster|shutdown)\b", re.IGNORECASE
@@ -29,10 +31,12 @@ class Watched:
     `beside`: the changes of jobs that nobody has waited for; `held`: what is asked once a race has been told.
     """
 
-    __slots__ = ("beside", "disks", "held", "idle", "left", "machine")
+    __slots__ = ("beside", "disks", "held", "idle", "left", "machine", "surroundings", "text")
 
-    def __init__(self, machine: Machine, left: tuple[int, str] | None) -> None:
-        """`left`: the first line that would change a registry, and what stands there."""
+    def __init__(self, machine: Machine, left: tuple[int, str] | None, text: str, surroundings: Surroundings) -> None:
+        """`left`: the first line that would change a registry, and what stands there. `text`: the script."""
+        self.text = text
+        self.surroundings = surroundings
         self.machine = machine
         self.disks = machine.disks
         self.left = left
@@ -47,6 +51,9 @@ class Watched:
 
     def resume(self, answer: Answer | None) -> Ask:
         """Go on until it asks for something."""
+        return settled(self._next(answer), self.text, self.surroundings)
+
+    def _next(self, answer: Answer | None) -> Ask:
         held, self.held = self.held, None
         if held is not None:
             return held
@@ -58,7 +65,7 @@ class Watched:
             self.idle = False
         if isinstance(asked, End) and self.idle and self.left is not None and not asked.why:
             line, text = self.left
-            return End(asked.status, f"{CHANGED_NOTHING}: line {line} did not run: {text}")
+            return replace(asked, why=f"{CHANGED_NOTHING}: line {line} did not run: {text}")
         return self._raced(asked) if isinstance(asked, Enter) and not only_reads(asked.command) else asked
 
     def _raced(self, asked: Enter) -> Ask:
@@ -78,7 +85,7 @@ class Watched:
 
     def copy(self) -> Watched:
         """The same at the same point."""
-        other = Watched(self.machine.copy(), self.left)
+        other = Watched(self.machine.copy(), self.left, self.text, self.surroundings)
         other.disks, other.idle, other.beside, other.held = self.disks, self.idle, self.beside, self.held
         return other
 
@@ -101,6 +108,6 @@ def watched(shell: str, text: str, surroundings: Surroundings) -> Machine:
     machine = start(shell, text, surroundings)
     changes = getattr(import_module(SHELLS[shell]), "changes", None)
     if changes is None:
-        return Watched(machine, None)  # prose is typed line by line, and it is said of each what becomes of it
+        return Watched(machine, None, text, surroundings)  # prose accounts for its lines one by one
     found = (each for each in changes(text, surroundings) if _OF_STATES.match(each[1]) is None)
-    return Watched(machine, next(found, None))
+    return Watched(machine, next(found, None), text, surroundings)

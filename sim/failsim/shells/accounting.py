@@ -1,0 +1,60 @@
+"""The part of the account that is the same for every shell: `failsim: harmless` comments, and default remedies."""
+
+from __future__ import annotations
+
+import re
+from functools import lru_cache
+
+from failsim.history.account import Entry, Location, Status
+from failsim.shells.disks import decoded
+from failsim.shells.machine import Ask, Note, PassOver
+from failsim.shells.reasons import MARK_HARMLESS, remedy_of
+from failsim.shells.surroundings import Surroundings
+from msgspec.structs import replace
+
+_MARKER = r"(?:<?\#|::|//|@?\brem\b)\s*failsim:\s*harmless\b"
+_ABOVE = re.compile(rf"\s*{_MARKER}", re.IGNORECASE)
+_BESIDE = re.compile(rf"[\s;&|)}}]{_MARKER}", re.IGNORECASE)
+"""A marker behind a command, as in `notify.exe  # failsim: harmless`."""
+
+UNACCOUNTED = "the interpreter ended without accounting for its commands; please report this as a bug in failsim"
+
+
+@lru_cache(64)
+def marked_lines(text: str) -> frozenset[int]:
+    """The lines that have a `failsim: harmless` comment on them, or alone on the line above."""
+    found = set()
+    for number, line in enumerate(text.split("\n"), 1):
+        if "failsim:" in line.lower():
+            if _ABOVE.match(line):
+                found.add(number + 1)
+            elif _BESIDE.search(_without_strings(line)):
+                found.add(number)
+    return frozenset(found)
+
+
+def _without_strings(line: str) -> str:
+    return re.sub(r"""(?<!\w)(?:"[^"]*"|'[^']*')""", "''", line)
+
+
+def _is_marked(location: Location, text: str, surroundings: Surroundings) -> bool:
+    called = surroundings.data(location.file) if location.file else None
+    if called is not None and location.line in marked_lines(decoded(called)):
+        return True
+    return location.main_line in marked_lines(text)
+
+
+def settled(asked: Ask, text: str, surroundings: Surroundings) -> Ask:
+    """An unresolved command with its remedy, or as an assumption if a comment in `text` declares it harmless."""
+    if isinstance(asked, PassOver):
+        entry = Entry(Status.UNRESOLVED, asked.location or Location(asked.line), asked.text, asked.why, asked.remedy)
+    elif isinstance(asked, Note) and asked.entry.status is Status.UNRESOLVED:
+        entry = asked.entry
+    else:
+        return asked
+    if _is_marked(entry.location, text, surroundings):
+        return Note(Entry(Status.ASSUMED, entry.location, entry.text, "a comment declares it harmless"))
+    why, remedy = str(entry.why), entry.remedy or remedy_of(entry.why) or MARK_HARMLESS
+    if isinstance(asked, PassOver):
+        return replace(asked, why=why, remedy=remedy)
+    return Note(replace(entry, why=why, remedy=remedy))
