@@ -14,7 +14,7 @@ from typing import Any
 from failsim.cluster.profile import GENERATIONS
 from failsim.history import events
 from failsim.report import fidelity, profile
-from failsim.scenario import cluster_exe, reg_exe, schema
+from failsim.scenario import cluster_exe, harmless_cmdlets, reg_exe, schema, side_effects
 from failsim.scenario.cmdlets import PLAIN, PLAIN_ALIASES
 from failsim.scenario.not_here import INSTEAD
 from failsim.scenario.times import PATTERN
@@ -27,6 +27,7 @@ def pages() -> dict[Path, str]:
     made = {
         "language": language(),
         "typed": typed(),
+        "harmless": harmless(),
         "history": history(),
         "numbers": numbers_of(),
         "fidelity": fidelity.markdown(fidelity.read(), "facts.md"),
@@ -182,6 +183,51 @@ def typed() -> str:
 
 def _listed(words: Iterable[str]) -> str:
     return ", ".join(f"`{word}`" for word in words)
+
+
+def harmless() -> str:
+    """The allow-list."""
+    always = [name for name, rule in side_effects.PROGRAMS.items() if rule is side_effects.ALWAYS]
+    groups = {
+        "Programs": always,
+        "Output, logging and the session": harmless_cmdlets.QUIET,
+        "Cmdlets that failsim simulates": harmless_cmdlets.MODELLED,
+        "Read-only: the node and the cluster": harmless_cmdlets.LOOKING,
+        **{f"Read-only: {subject}": names for subject, names in harmless_cmdlets.READ_ONLY.items()},
+        "Changes that are assumed not to matter": harmless_cmdlets.UNRELATED,
+    }
+    lines = [
+        "# Harmless commands",
+        "",
+        "These commands change no checkpointed registry key, clustered service or cluster setting. Any other command "
+        "that failsim does not simulate makes the result inconclusive (exit code 3). To allow one, pass "
+        "`--harmless NAME`, or put a `failsim: harmless` comment on or above its line.",
+        "",
+        "failsim assumes that no resource checkpoints a node's firewall rules, certificate stores, shares, scheduled "
+        "tasks, event logs, local groups or execution policy, and that mail and web requests do not act on the nodes.",
+        "",
+        "## With some arguments",
+        "",
+        "An argument whose value is unknown does not meet a condition that depends on it.",
+        "",
+        "| command | harmless |",
+        "| --- | --- |",
+        *(
+            f"| `{name}` | {rule.when}{', and without piped input' if rule.runs_input else ''} |"
+            for name, rule in sorted(side_effects.ALLOWED.items())
+            if rule is not side_effects.ALWAYS
+        ),
+        "",
+        "## With any arguments",
+        "",
+        "| subject | commands |",
+        "| --- | --- |",
+        *(
+            f"| {subject} | {_listed(sorted(name for name in names if not side_effects.may_change(name)))} |"
+            for subject, names in groups.items()
+        ),
+    ]
+    return "\n".join(lines) + "\n"
 
 
 # --- the history ----------------------------------------------------------------------------------------------

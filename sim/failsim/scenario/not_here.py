@@ -11,6 +11,10 @@ from __future__ import annotations
 
 import re
 
+from failsim.scenario.side_effects import IDLE
+
+__all__ = ["IDLE", "INSTEAD", "PROMPT", "TYPOGRAPHIC"]
+
 PROMPT = re.compile(
     r"\s*(?:(?:(?:\[(?=[^]]*\]:)|[\w.\\-]+@(?=[\w.-]+ [A-Za-z]:\\))(?P<node>[^]\s]*)(?:\]:\s*| ))?"
     r"(?:(?:\[PS\]|PS)\s*(?:[A-Za-z]\w*:[^>]*)?|[A-Za-z]:[^>]*)>+\s*|\$\s+)",
@@ -32,14 +36,6 @@ _ON = "'on: NODE' beside 'do' says where a command is typed"
 _SHELL = "write the command itself"
 _WHOLE = "write the whole path in each command"
 _SCRIPT = "write out the commands that it comes to: what decides or repeats is not followed"
-
-IDLE = (
-    *("rem", "#", "echo", "write-host", "write-output", "write-verbose", "write-warning", "read-host", "pause"),
-    *("cls", "title", "color", "chcp", "setlocal", "endlocal", "cd", "chdir", "pushd", "popd", "set-location"),
-    *("import-module", "hostname", "whoami", "get-date", "start-transcript", "stop-transcript"),
-    *("exit", "exit-pssession"),
-)
-"""What changes nothing here, in small letters."""
 
 INSTEAD = {
     "wait": _STEPS,

@@ -36,13 +36,13 @@ from failsim.scenario.command import (
 )
 from failsim.scenario.command import Shell as Tool
 from failsim.scenario.command_text import PROGRAMS, program, tool_of
+from failsim.scenario.side_effects import ASKING, is_harmless, only_reads
 from failsim.scenario.words import CommandError, Files, Names, Word, find, split
 from failsim.shells.batch import doubt, marks
 from failsim.shells.batch.filters import FILTERS
 from failsim.shells.batch.state import CONSOLE, Shell, Told
 from failsim.shells.copying import TOOLS, carried
-from failsim.shells.harmless import ASKING, asks_for_more, only_reads
-from failsim.shells.harmless import PROGRAMS as HARMLESS
+from failsim.shells.harmless import asks_for_more
 from failsim.shells.machine import Ask, Look, PassOver, Pause
 from failsim.shells.windows import BITS_32, has_users_key
 from msgspec.structs import replace
@@ -80,13 +80,18 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
         given = [word.text for word in words[1:]]
         shell.disks, shell.status = carried(tool, given, shell.surroundings, shell.disks, shell.node)
         return None
-    if tool in HARMLESS:
-        _look(shell, tool)
-        return None
     if shell.call_file([word.text for word in words], line, comes_back=False):
         return None
     _look(shell, tool)
+    if _is_allowed(shell, marked):
+        return None
     return shell.pass_over(line, text, f"what '{tool}' changes is not known here")
+
+
+def _is_allowed(shell: Shell, text: str) -> bool:
+    """Whether the allow-list has this command with its arguments."""
+    name, *arguments = (None if marks.UNKNOWN.search(word.text) else marks.plain(word.text) for word in split(text))
+    return name is not None and is_harmless(name, arguments, piped=shell.read is not None)
 
 
 def _look(shell: Shell, tool: str, *, asks: bool = False) -> None:
@@ -114,7 +119,7 @@ def alters(shell: Shell, text: str) -> bool:
             return not only_reads(program(text, words, shell.surroundings.names, _files(shell), answered=True))
     except CommandError as error:
         return not words or not asks_for_more(_plain(words), error.problem)
-    return tool not in (*FILTERS, *HARMLESS, *TOOLS) and tool not in ("timeout", "sleep", "ping", "choice")
+    return not _is_allowed(shell, text)
 
 
 def request(shell: Shell, text: str) -> Request | None:
@@ -369,7 +374,7 @@ def _wmic(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     if service is not None:
         machine = f"\\\\{node[1]} " if node else ""
         return run_program(shell, f'sc {machine}{service[2]} "{service[1]}"', line)
-    if re.search(r"\b(?:get|list)\b", text, re.IGNORECASE):
+    if _is_allowed(shell, text):
         _look(shell, "wmic")
         return None
     return shell.pass_over(line, text, "what it calls is not modelled")
@@ -377,30 +382,33 @@ def _wmic(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
 
 def _schtasks(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     """To switch a task on or off changes nothing by itself."""
-    switches = re.search(r"/change\b.*/(?:enable|disable)\b", text, re.IGNORECASE)
-    if re.search(r"/(?:create|run|change)\b", text, re.IGNORECASE) and not switches:
+    if not _is_allowed(shell, text):
         return shell.pass_over(line, text, "what a scheduled task does is not followed")
     _look(shell, "schtasks", asks=re.search(r"/query\b.*/tn\b", text, re.IGNORECASE) is not None)
     return None
 
 
-def _netsh(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
-    """Rules of a firewall and proxies matter to no key of a service; addresses may matter to the cluster."""
-    if {"advfirewall", "firewall", "http", "winhttp", "show", "dump"}.isdisjoint(word.text.lower() for word in words):
+def _netsh(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
+    if not _is_allowed(shell, text):
         return shell.pass_over(line, text, "what it does to the network is not modelled")
     _look(shell, "netsh")
     return None
 
 
+_IIS = ("W3SVC", "WAS", "IISADMIN", "FTPSVC", "MSFTPSVC", "SMTPSVC")
+
+
 def _iisreset(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
-    if find("w3svc", shell.surroundings.names.services) is not None:
-        return shell.pass_over(line, text, "W3SVC is a resource here; 'cluster resource' stops and starts it")
+    """It restarts the services of IIS, which matters if one of them is a resource."""
+    service = next((name for name in _IIS if find(name, shell.surroundings.names.services) is not None), None)
+    if service is not None and not _is_allowed(shell, text):
+        return shell.pass_over(line, text, f"{service} is a resource here; 'cluster resource' stops and starts it")
     _look(shell, "iisreset")
     return None
 
 
 def _sqlcmd(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
-    if re.search(r"\b(?:shutdown|xp_\w*reg\w*|xp_cmdshell)\b|-i\b", text, re.IGNORECASE):
+    if not _is_allowed(shell, text):
         return shell.pass_over(line, text, "what a statement does to the server is not modelled")
     return None
 

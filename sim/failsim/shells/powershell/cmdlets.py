@@ -12,6 +12,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from failsim.scenario.harmless_cmdlets import LOOKING, QUIET
+from failsim.scenario.side_effects import is_harmless, may_change
 from failsim.shells.powershell import (
     clusters,
     dotnet,
@@ -31,36 +33,15 @@ from failsim.shells.powershell import (
     validating,
     variables,
 )
-from failsim.shells.powershell.binding import Cmdlet
+from failsim.shells.powershell.binding import Cmdlet, arguments
 from failsim.shells.powershell.frames import Stage
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import Trouble
+from failsim.shells.powershell.values import Trouble, Unknown, each, text_of
 
-QUIET = (
-    *("Out-Null", "Out-Host", "Out-Default", "Out-String", "Out-GridView", "Out-Printer"),
-    *("Format-Table", "Format-List", "Format-Wide", "Format-Custom", "Tee-Object"),
-    *("Write-Verbose", "Write-Debug", "Write-Warning", "Write-Information", "Write-Progress", "Write-EventLog"),
-    *("Remove-Module", "Set-StrictMode", "Set-PSDebug", "Start-Transcript", "Stop-Transcript"),
-    *("Clear-Host", "Set-ExecutionPolicy", "Clear-Content"),
-    *("Remove-PSSession", "Disconnect-PSSession", "Send-MailMessage", "Import-PSSession"),
-    *("Update-Help", "New-EventLog", "Add-PSSnapin", "Add-Type", "Unblock-File"),
-    "Remove-Job",
-)
-"""What shows, prints, logs or keeps files: it changes no registry and no cluster."""
-
-LOOKING = (
-    *("ConvertTo-Csv", "ConvertTo-Html", "ConvertTo-SecureString", "Get-Credential", "Get-Host"),
-    *("Get-Process", "Get-PSSession", "Get-EventLog", "Get-WinEvent", "Get-WmiObject", "Get-CimInstance"),
-    *("Resolve-DnsName", "Get-ExecutionPolicy", "Get-Help", "Get-Member"),
-    *("Get-History", "Get-Content", "Get-Acl", "Get-FileHash", "Get-Hotfix", "Get-ComputerInfo", "Get-Culture"),
-    *("Get-PSDrive", "Get-PSProvider", "Test-Cluster", "Get-ClusterLog", "Get-ClusterNetwork"),
-    *("Get-ClusterNetworkInterface", "Get-ClusterAccess", "Get-ClusterSharedVolume", "Get-ClusterResourceType"),
-    *("Get-ClusterAvailableDisk", "Get-Unique"),
-)
-"""What finds something that is not simulated."""
+__all__ = ["BEGIN", "CMDLETS", "FINISH", "LOOKING", "NOT_FOLLOWED", "OWN_BINDING", "QUIET", "TAKE", "THEN"]
 
 NOT_FOLLOWED = {
-    **{each.name: "Exclude Include Filter" for each in provider.CMDLETS},
+    **{known.name: "Exclude Include Filter" for known in provider.CMDLETS},
     "Get-ChildItem": "Exclude Depth",
     "Select-Object": "ExcludeProperty InputObject",
     "Sort-Object": "Top CaseSensitive InputObject",
@@ -80,8 +61,8 @@ OWN_BINDING = frozenset({"Where-Object", "Write-Output", "Write-Host", *QUIET, *
 """Cmdlets that take their arguments as they come."""
 
 CMDLETS: dict[str, Cmdlet] = {
-    each.name.lower(): each
-    for each in (
+    known.name.lower(): known
+    for known in (
         *map(Cmdlet, (*QUIET, *LOOKING)),
         *objects.CMDLETS,
         *ordering.CMDLETS,
@@ -100,8 +81,23 @@ CMDLETS: dict[str, Cmdlet] = {
 }
 
 
-def _swallow(_: Shell, __: Stage, ___: Any) -> None:
-    """What goes to the screen, to a file or nowhere."""
+def _check_arguments(shell: Shell, stage: Stage) -> None:
+    """Look up a cmdlet that is harmless only with some arguments, and report it if it has others."""
+    words: list[str | None] = []
+    for kind, name, value, _ in arguments(shell, stage.call):
+        words += [f"-{name}"] if kind in ("parameter", "named") else []
+        if kind != "parameter":
+            words.append(None if any(type(item) is Unknown for item in each(value)) else text_of(value))
+    stage.harmless = is_harmless(stage.does, words)
+    if not stage.harmless:
+        why = f"{stage.does} is not supported with these arguments"
+        programs.pass_over(shell, stage.call.text, why, stage.call.line)
+
+
+def _swallow(shell: Shell, stage: Stage, item: Any) -> None:
+    """Output that goes to the screen, to a file or nowhere. With unsupported arguments it may be passed on."""
+    if not stage.harmless and may_change(stage.does):
+        _look_up(shell, stage, item)
 
 
 def _look_up(shell: Shell, stage: Stage, _: Any) -> None:
@@ -111,7 +107,7 @@ def _look_up(shell: Shell, stage: Stage, _: Any) -> None:
         shell.write([programs.found_by(stage.does)], stage.out)
 
 
-BEGIN = {**objects.BEGIN, **saying.BEGIN}
+BEGIN = {**dict.fromkeys(filter(may_change, (*QUIET, *LOOKING)), _check_arguments), **objects.BEGIN, **saying.BEGIN}
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     **dict.fromkeys(QUIET, _swallow),
     **dict.fromkeys(LOOKING, _look_up),
