@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import Executor
 from functools import partial
 from pathlib import Path
@@ -31,6 +31,7 @@ from failsim.results import Check, LossMap, Run, Sweep
 from failsim.scenario import loader, written
 from failsim.scenario.document import ScenarioError, nearest, quoted, read_bytes
 from failsim.scenario.model import Scenario
+from failsim.scenario.supplied import InputError, supplied
 from failsim.scenario.times import microseconds
 from failsim.scenario.words import find
 from failsim.simulated.run import begun, images_at_end
@@ -86,12 +87,20 @@ def runbook(
     text: str | bytes | None = None,
     on: str | None = None,
     pace: int | str | None = None,
+    arguments: Iterable[object] = (),
+    call: str | None = None,
+    env: Mapping[str, object] | None = None,
+    harmless: Iterable[str] = (),
 ) -> Scenario:
     """The scenario in which the commands of a text are typed on a cluster, and then the next failover strikes.
 
     It expects that every write survives, and names each by its line: `failsim.run(...).writes["line 7"]`. `text`: what
     the file says, where it is not read. `on`: the node on which it is typed. `pace`: the time from line to line, or
     any in a window (`5s-10min`), which `check` covers whole; by default 30 s, and none where a shell runs the text.
+
+    `arguments`: the script's arguments, as words: `["-Port", "8080"]`. `call`: a PowerShell command that runs after the
+    script has defined its functions. `env`: environment variables. `harmless`: the names of unsupported commands that
+    change no registry, service or cluster. The result lists each of these under `assumptions`.
     Raises ValueError, and `failsim.ScenarioError` with the text's place.
     """
     from failsim.explore.rehearsal import rehearsal  # noqa: PLC0415 - the shells are loaded where they are needed
@@ -105,12 +114,13 @@ def runbook(
         data = text.encode("utf-8", "surrogatepass") if isinstance(text, str) else text
     node = None if on is None else find(on, cluster.cluster.nodes)
     if on is not None and node is None:
-        raise ValueError(f"on {quoted(on)}: no such node{nearest(on, cluster.cluster.nodes)}")
+        raise InputError("on", f"{quoted(on)}: no such node{nearest(on, cluster.cluster.nodes)}")
     try:
         between = parse_pace(pace) if isinstance(pace, str) else None if pace is None else microseconds(pace, "pace")
     except ValueError as error:
-        raise ValueError(f"pace {quoted(pace)}: {error}") from None
-    return rehearsal(procedure(data, name, cluster, on=node, pace=between))
+        raise InputError("pace", f"{quoted(pace)}: {error}") from None
+    inputs = supplied(arguments, call, env, harmless)
+    return rehearsal(procedure(data, name, cluster, on=node, pace=between, inputs=inputs))
 
 
 def run(

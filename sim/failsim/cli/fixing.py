@@ -29,22 +29,16 @@ _MARKED = re.compile(r"\A(?:@rem|#|//) NOT (?:CORRECTED|DECIDED|PROVED)\b.*\n")
 
 def fix(
     file: str,
-    cluster: Scenario,
     text: bytes | None,
-    on: str | None,
-    pace: str | None,
+    rehearse: Callable[[str], Scenario],
     policy: Policy | None,
     explored: Callable[[str], Check] | None,
 ) -> int:
     """Print the corrected text; where it is none, or nobody knows, its first line says so, and the status.
 
-    `explored`: every schedule of a text, if it is to be proved.
+    `rehearse`: the scenario of a text. `explored`: every schedule of a text, if it is to be proved.
     """
     given = text_of(read_bytes(Path(file), file, RUNBOOK_FILE) if text is None else text, file)
-
-    def rehearse(other: str) -> Scenario:
-        return api.runbook(file, cluster, text=other, on=on, pace=pace)
-
     made, verdict = corrected(_MARKED.sub("", given.replace("\r\n", "\n")), rehearse, policy)
     said, ending, told = _left(verdict), status([verdict]), list[str]()
     if explored is not None and not said:

@@ -7,6 +7,7 @@ import re
 import sys
 import time
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
 import click
@@ -34,19 +35,55 @@ from failsim.scenario.document import ScenarioError, read_bytes
 from failsim.scenario.model import Scenario
 from failsim.scenario.runbook import RUNBOOK_FILE
 from failsim.scenario.scripted import is_script, taken_for_talk
+from failsim.scenario.supplied import InputError
 from failsim.scenario.typed import text_of
 
 PACE, PACES = "30s", "5s-10min"
 """The time from line to line: of one run, and within which every schedule is explored."""
 
 
+class _WithScriptArguments(click.Command):
+    """A command that passes the words after `--` on as `arguments`, and refuses other extra words."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """A `--` before FILE only ends the options, as usual."""
+        at = args.index("--") if "--" in args else len(args)
+        own, passed = args[:at], args[at + 1 :]
+        ctx.allow_extra_args = True
+        try:
+            if passed and not isinstance(self.make_parser(ctx).parse_args(list(own))[0].get("file"), str):
+                own, passed = [*own, "--", passed[0]], passed[1 + (passed[1:2] == ["--"]) :]
+            stray = super().parse_args(ctx, list(own))
+        except click.NoSuchOption as error:
+            if error.option_name.startswith("--"):
+                raise
+            stray = [next((word for word in own if word.startswith(error.option_name)), error.option_name)]
+        if stray:
+            ctx.fail(f"unexpected argument {stray[0]!r}; arguments for the script go last, after '--'")
+        ctx.params["arguments"] = tuple(passed)
+        return []
+
+    def collect_usage_pieces(self, ctx: click.Context) -> list[str]:
+        """The usage line."""
+        return [*super().collect_usage_pieces(ctx), "[-- ARGUMENTS]"]
+
+
+def _variables(_context: click.Context, _option: click.Parameter, given: tuple[str, ...]) -> dict[str, str]:
+    for each in given:
+        if "=" not in each:
+            fail(f"failsim: --env {each!r}: expected NAME=VALUE, as in PORT=8080")
+    return {name: value for name, _, value in (each.partition("=") for each in given)}
+
+
 @click.command(
+    cls=_WithScriptArguments,
     epilog=options.examples(
         ("failsim runbook change.txt --cluster my.yaml", "as you would type it"),
         ("failsim runbook change.txt --cluster my.yaml --check", "however slowly"),
         ("failsim runbook change.txt --cluster cluster-NODE1", "on a real one"),
         ("failsim runbook - --cluster my.yaml", "what you paste"),
-    )
+        ("failsim runbook set.ps1 --cluster my.yaml -- -Port 80", "with arguments"),
+    ),
 )
 @click.argument("file")
 @click.option(
@@ -55,6 +92,16 @@ PACE, PACES = "30s", "5s-10min"
 @click.option("--on", metavar="NODE", help="Where it is typed, unless the text says; by default as in a scenario.")
 @click.option(
     "--pace", metavar="TIME", help=f"From line to line: {PACE}, or with --check any time within {PACES}, if not given."
+)
+@click.option("--call", metavar="COMMAND", help="Run this after a .ps1 or .psm1 has defined its functions.")
+@click.option(
+    "--env", metavar="NAME=VALUE", multiple=True, callback=_variables, help="Set an environment variable. Repeatable."
+)
+@click.option(
+    "--harmless",
+    metavar="COMMAND",
+    multiple=True,
+    help="Assume that this unsupported command changes no registry, service or cluster. Repeatable.",
 )
 @click.option("--check", "every", is_flag=True, help="Explore every schedule, as 'failsim check' does.")
 @click.option(
@@ -78,6 +125,10 @@ def runbook(
     cluster: str,
     on: str | None,
     pace: str | None,
+    arguments: tuple[str, ...],
+    call: str | None,
+    env: dict[str, str],
+    harmless: tuple[str, ...],
     every: bool,
     disturbed: bool,
     at_most: int | None,
@@ -120,19 +171,21 @@ def runbook(
         pace = PACES
     how = (policy, None, at_most or AT_MOST, jobs or 1, within)
 
-    def rehearse(other: str | bytes | None) -> Scenario:
-        return api.runbook(file, under, text=other, on=on, pace=pace)
+    def rehearse(other: str | bytes | None, pace: str | None = pace) -> Scenario:
+        return api.runbook(
+            file, under, text=other, on=on, pace=pace, arguments=arguments, call=call, env=env, harmless=harmless
+        )
 
     try:
         with runs_of(under):
             if fixes:
                 explored = (lambda made: search_all(rehearse(made), *how)) if every else None
-                return fix(file, under, text, on, None if every else pace, policy, explored)
+                return fix(file, text, partial(rehearse, pace=None if every else pace), policy, explored)
             found = rehearse(text)
     except ScenarioError as error:
         fail(str(error))
-    except ValueError as error:
-        fail(f"failsim: --{error}")  # it begins with the argument that is wrong, which is called as the option
+    except InputError as error:
+        fail(f"failsim: {error}" if error.name == "arguments" else f"failsim: --{error}")
     for line in found.remarks:
         note(line)
     if out is not None:

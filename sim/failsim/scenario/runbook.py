@@ -10,31 +10,45 @@ Errors:   `ScenarioError`, with the runbook's own line and column. What sets, de
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Sequence
-from functools import lru_cache
-from pathlib import Path, PureWindowsPath
+from pathlib import Path
 from typing import Any, NamedTuple
 
-from failsim.cluster.profile import Profile, Span, Window
-from failsim.history.expect import Expect, ExpectedWrite
-from failsim.history.verdict import Fate
-from failsim.scenario.document import Item, Kind, ScenarioError, compose, item_of
+from failsim.cluster.profile import Span, Window
+from failsim.scenario.building import SURVIVES, as_text, build, written_span
+from failsim.scenario.document import Item, Kind, ScenarioError, item_of
 from failsim.scenario.loading.source import Beside
 from failsim.scenario.loading.steps import Steps
-from failsim.scenario.model import Scenario
+from failsim.scenario.model import Scenario, Script
 from failsim.scenario.not_here import PROMPT
+from failsim.scenario.side_effects import command_name
+from failsim.scenario.supplied import as_keys
 from failsim.scenario.times import LONGEST, format_time, parse_time
-from failsim.scenario.typed import LEAVES, REMARK, SESSION, Typed, begins_a_command, lines, text_of, tool_of
+from failsim.scenario.typed import (
+    LEAVES,
+    REMARK,
+    SESSION,
+    Typed,
+    as_in_a_file,
+    begins_a_command,
+    lines,
+    text_of,
+    tool_of,
+)
 from failsim.scenario.words import CommandError
-from failsim.scenario.written import write
+from failsim.shells.inputs import Inputs
 from failsim.shells.line import Piece, pieces, shell_for
 from failsim.shells.surroundings import names_of
-from msgspec.structs import replace
 
-RUNBOOK_FILE = Kind("a runbook is a text of commands", (".txt", ".cmd", ".bat", ".ps1"))
+__all__ = ["RUNBOOK_FILE", "SURVIVES", "Line", "Runbook", "as_text", "parse_pace", "written_span"]
 
-SURVIVES = (Fate.KEPT, Fate.SUPERSEDED)
-"""The fates of a write that is still there, or that a later line replaced."""
+RUNBOOK_FILE = Kind("a runbook is a text of commands", (".txt", ".cmd", ".bat", ".ps1", ".psm1"))
+
+NO_INPUTS = Inputs()
+
+_MARKED = re.compile(r"\bfailsim:\s*harmless\b", re.IGNORECASE)
+_COMMENT = {"cmd": "rem failsim: harmless\n", "powershell": "# failsim: harmless\n"}
 
 
 def parse_pace(text: str) -> Span:
@@ -48,18 +62,24 @@ def parse_pace(text: str) -> Span:
 
 
 class Line(NamedTuple):
-    """A command of the runbook: `after` at least and at most so many microseconds, typed on `node`."""
+    """A command of the runbook: `after` at least and at most so many microseconds, typed on `node`.
+
+    `script`: the keys of a `script:` step, for a line that a shell must run because it uses one of the user's inputs.
+    """
 
     command: Typed
     after: tuple[int, int]
     node: str | None
     label: str
+    script: dict[str, Any] | None = None
 
 
 class Runbook:
     """What a text has typed on a cluster; the steps and expectations of that cluster's scenario are not taken."""
 
-    def __init__(self, data: bytes, file: str, cluster: Scenario, *, on: str | None, pace: Span) -> None:
+    def __init__(
+        self, data: bytes, file: str, cluster: Scenario, *, on: str | None, pace: Span, inputs: Inputs = NO_INPUTS
+    ) -> None:
         """`file`: how errors call the text; the files that it names stand beside it. Raises ScenarioError."""
         self.cluster = cluster
         self.lines: list[Line] = []
@@ -67,6 +87,8 @@ class Runbook:
         self._source.code_page = cluster.code_page
         self._pace = (pace.low, pace.high) if isinstance(pace, Window) else (pace, pace)
         self._passed = (0, 0)
+        self._inputs = inputs
+        self._marked = 0  # the last line that is a `failsim: harmless` comment
         self._nodes: list[tuple[str | None, ...]] = [(on,)]
         typed = list(lines(text_of(data, file, cluster.code_page)))
         pasted = any(PROMPT.match(line.value) for line in typed)
@@ -84,40 +106,29 @@ class Runbook:
     def scenario(self, made: Collection[tuple[int, str | None]] = (), failing: str | None = None) -> Scenario:
         """The scenario. `made`: the steps (from 0) whose writes are to survive. `failing`: who dies afterwards."""
         writing = {number for number, _ in made}
-        steps = [_step(line, first=not number, labelled=number in writing) for number, line in enumerate(self.lines)]
-        if failing is not None:
-            low, high = (passed + pace for passed, pace in zip(self._passed, self._pace, strict=True))
-            steps.append(item_of({**_when((low, high), first=False), "fault": "crash", "node": failing}))
-        labels = [self.lines[number].label for number in sorted(writing)]
-        found = replace(
-            self.cluster,
-            title=self._title(failing),
-            about="",
-            steps=Steps(self._source, self.cluster.cluster).steps(Item(steps, 1, 1), None),
-            until=None,
-            choices={},
-            expect=Expect(writes={label: ExpectedWrite(SURVIVES) for label in labels}),
-            file="",
-            sha256="",
-            text="",
-            remarks=tuple(self._source.remarks),
-        )
-        return (
-            found
-            if self._source.read or not self.cluster.text
-            else replace(found, text=as_text(found, self.cluster, [step.data() for step in steps]))
-        )
-
-    def _title(self, failing: str | None) -> str:
-        """What is typed where, how fast, and what follows."""
-        name, of = (PureWindowsPath(file).name for file in (self._source.file, self.cluster.file))
+        items = [_step(line, first=not number, labelled=number in writing) for number, line in enumerate(self.lines)]
+        steps = Steps(self._source, self.cluster.cluster).steps(Item(items, 1, 1), None)
+        written = [
+            (step, {key: value for key, value in item.data().items() if key != "line" or isinstance(step.act, Script)})
+            for step, item in zip(steps, items, strict=True)
+        ]
+        labels = [steps[number].label or label for number, label in sorted(made, key=lambda each: (each[0], str(each)))]
+        low, high = (passed + pace for passed, pace in zip(self._passed, self._pace, strict=True))
         pace = " to ".join(format_time(time) for time in dict.fromkeys(self._pace))
-        then = "" if failing is None else f", then {failing} loses power"
-        return f"{name} on the cluster of {of or self.cluster.title}: {pace} from line to line{then}"
+        return build(
+            self.cluster,
+            self._source,
+            written,
+            filter(None, labels),
+            failing=failing,
+            after=low if low == high else Window(low, high),
+            detail=f": {pace} from line to line",
+        )
 
     def _read(self, line: Typed, nodes: tuple[str | None, ...], *, powershell: bool = False) -> None:
         """Take a line, typed on these nodes: it leads to another node or back, or is a step or several."""
         if not line.value or REMARK.match(line.value) or line.value.startswith(":"):
+            self._marked = line.line if _MARKED.search(line.value) else self._marked
             return
         if tool_of(line) in LEAVES:
             self._nodes = self._nodes[:-1] or self._nodes
@@ -127,11 +138,17 @@ class Runbook:
             self._pass(line, *self._pace)
             self._nodes.append(self._named(line, *opened.span("nodes")))
             return
+        shell = "powershell" if powershell else shell_for(line.value)
+        script = self._with_inputs(line, shell)
+        if script is not None:
+            self._pass(line, *self._pace)
+            for node in nodes:
+                self.lines.append(Line(line, self._passed, node, f"line {line.line}", script))
+                self._passed = (0, 0)
+            return
         names = names_of(self.cluster.cluster)
         try:
-            found = pieces(
-                line.value, "powershell" if powershell else shell_for(line.value), names, nodes[0] or names.nodes[0]
-            )
+            found = pieces(line.value, shell, names, nodes[0] or names.nodes[0])
         except CommandError as error:
             raise self._source.fail(line, error.problem, error.offset) from None
         if found is None:
@@ -143,6 +160,18 @@ class Runbook:
                 self._pass(line, piece.wait, piece.wait)
             else:
                 self._take(line, piece, found, nodes)
+
+    def _with_inputs(self, line: Typed, shell: str) -> dict[str, Any] | None:
+        """The `script:` step for a line that is marked harmless, or names a harmless command or a supplied variable."""
+        names = (*map(command_name, self._inputs.harmless), *self._inputs.environment)
+        named = any(re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", line.value, re.IGNORECASE) for name in names)
+        above = _COMMENT[shell] if 0 < self._marked == line.line - 1 else ""
+        if not (named or above or _MARKED.search(line.value)):
+            return None
+        if re.search(r"\$env:", line.value, re.IGNORECASE) and not re.search(r"%\w+%", line.value):
+            shell, above = "powershell", above and _COMMENT["powershell"]
+        text = as_in_a_file(line.value) if shell == "cmd" else line.value
+        return {"shell": shell, "script": above + text, "line": line.line - bool(above), **as_keys(self._inputs)}
 
     def _take(self, line: Typed, piece: Piece, found: Sequence[Piece], nodes: tuple[str | None, ...]) -> None:
         """Take one command of a line, as a step on its node."""
@@ -177,37 +206,16 @@ class Runbook:
         return tuple(found)
 
 
-def as_text(scenario: Scenario, cluster: Scenario, steps: list[dict[str, Any]]) -> str:
-    """The scenario on the other one's cluster as YAML, which needs no file beside it."""
-    kept = _cluster_as_text(cluster.text, cluster.file, scenario.generation)
-    stated = {label: [str(fate) for fate in each.fates] for label, each in scenario.expect.writes.items()}
-    expected: dict[str, Any] = {"expect": {"writes": stated}} if stated else {}
-    return write({"scenario": scenario.title}) + kept + write({"steps": steps, **expected})
-
-
-@lru_cache(16)
-def _cluster_as_text(text: str, file: str, generation: Profile | None) -> str:
-    """What is taken of a scenario: the same for every text that is tried on it."""
-    document = compose(text.encode("utf-8", "surrogatepass"), file).data()
-    kept = {part: document[part] for part in ("cluster", "registry", "may") if part in document}
-    if generation is not None:
-        kept["cluster"] = {**kept["cluster"], "profile": str(generation)}
-    return write(kept)
-
-
-def written_span(span: Span, sign: str = "") -> Any:
-    """A time, or a window of times, as a scenario has it."""
-    if isinstance(span, Window):
-        return {"between": [f"{sign}{format_time(time)}" for time in (span.low, span.high)]}
-    return f"{sign}{format_time(span)}"
-
-
 def _step(line: Line, *, first: bool, labelled: bool) -> Item:
     """The step of a scenario that types a line."""
     on = {} if line.node is None else {"on": line.node}
     label = {"as": line.label} if labelled else {}
-    step = item_of({**_when(line.after, first=first), **on, "do": "", **label})
-    step.value["do"] = line.command
+    does = line.script or {"do": "", **label, "line": line.command.line}
+    step = item_of({**_when(line.after, first=first), **on, **does})
+    if line.script is None:
+        step.value["do"] = line.command
+    else:
+        step.value["script"].line, step.value["script"].column = line.command.line, line.command.column
     step.line, step.column = line.command.line, line.command.column
     return step
 

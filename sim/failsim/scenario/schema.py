@@ -217,6 +217,7 @@ _FAULT = {
     "one_way": {"type": "boolean", "description": "the first side hears nothing of the second, which hears it"},
     "share": {**SHARE, "description": "how many heartbeats are lost, such as 30%"},
 }
+_PLAIN_VALUE: Schema = {"anyOf": [TEXT, {"type": "integer"}]}
 STEP = _object(
     {
         "at": {"anyOf": [AFTER, WHEN]},
@@ -228,6 +229,11 @@ STEP = _object(
             "description": "which; powershell, if left out",
         },
         "pace": {**SPAN, "description": "what passes after each command of the script"},
+        "arguments": _list(_PLAIN_VALUE, description="the script's arguments, as words of a command line"),
+        "call": {**WORD, "description": "a PowerShell command that runs after the script has defined its functions"},
+        "env": _map(_PLAIN_VALUE, "environment variables of the script"),
+        "harmless": _list(WORD, description="unsupported commands that change no registry, service or cluster"),
+        "line": {"type": "integer", "minimum": 1, "maximum": 100_000, "description": "the number of its first line"},
         "on": {**WORD, "description": "the node on which the commands are typed"},
         "app": {**WORD, "description": "the resource whose own process does it"},
         "view": {"type": "integer", "enum": [32, 64]},

@@ -1,23 +1,57 @@
-"""Which shell a text needs that is typed or pasted: its lines tell, where its name does not."""
+"""What kind of text a procedure is: its file name tells, or else its lines do."""
 
 from __future__ import annotations
 
 import re
+from enum import StrEnum
+from pathlib import PureWindowsPath
+from typing import NamedTuple
 
 from failsim.history.events import NO_COMMAND
 from failsim.registry import EMPTY
-from failsim.scenario.prose.commands import Claim, Instruction
-from failsim.scenario.prose.doubts import doubted
-from failsim.scenario.prose.page import RESTARTS, page_of
-from failsim.scenario.prose.reading import read
-from failsim.scenario.typed import REMARK, Typed, begins_a_command, lines
-from failsim.shells.powershell.line import knows
-from failsim.shells.sequence import prose
+from failsim.scenario.not_here import PROMPT
+from failsim.scenario.typed import REMARK, Typed, as_in_a_file, begins_a_command, behind_prompts, in_sessions, lines
+from failsim.shells.starting import ENDINGS
 from failsim.shells.surroundings import Surroundings, SyntaxProblem
+
+# The readers of prose and of PowerShell are slow to import, and a batch file needs neither.
+# ruff: noqa: PLC0415
+
+
+class Form(StrEnum):
+    """The kinds of procedure. All but COMMANDS are also the name of the shell that runs them."""
+
+    COMMANDS = "commands"
+    POWERSHELL = "powershell"
+    CMD = "cmd"
+    TICKET = "prose"
+
+
+class Detected(NamedTuple):
+    """A procedure's form, and its text without pasted prompts and output. `is_file`: it runs as a script file."""
+
+    form: Form
+    text: str
+    is_file: bool = False
+
+
+_ENDINGS = {**ENDINGS, ".psm1": Form.POWERSHELL}
+
+_NO_CODE = {
+    Form.POWERSHELL: re.compile(
+        r"""<\#.*?\#> | \#[^\n]* | @(["'])[ \t]*\r?\n.*?^\1@ | "(?:`.|[^"`])*+" | '[^']*+' | `.""",
+        re.DOTALL | re.MULTILINE | re.VERBOSE,
+    ),
+    Form.CMD: re.compile(r"^@?(?:goto|exit)\b.*?(?=^\s*:|\Z)", re.DOTALL | re.MULTILINE | re.IGNORECASE),
+}
+"""The parts of a script that may show an example: comments, strings, and the lines that a batch file jumps over."""
+
+_REDIRECTED = re.compile(r"[A-Za-z]:.*(?:\s\d?>|\s[-/]\w|\.(?:exe|com|cmd|bat|ps1)\b)", re.IGNORECASE)
+"""A program that is called by its path, with its output sent to a file. It looks like a prompt."""
 
 _DECIDES = {
     "powershell": re.compile(
-        r"^\s*(?:\};?\s*)?(?:Invoke-Command\s+\S+\s*\{\s*)?(?:\$(?!\w+Preference\b)[\w:]+\s*[-+]?=|\[\w.]+\]\s*\$\w+\s*=|(?:if|foreach|while|switch|param)\s*\(|function\s+\S+\s*[{(]|(?:try|do)\s*\{|(?:cd|chdir|sl|Set-Location|pushd|Push-Location)\s+['\"]?HKLM:)|^(?!\s*(?:Invoke-Command|icm)\b).*\{\s*$",
+        r"^\s*(?:\};?\s*)?(?:Invoke-Command\s+\S+\s*\{\s*)?(?:\$(?!\w+Preference\b)[\w:]+\s*[-+]?=|(?:\[[\w.]+(?:\[\]|\([^\n]*?\))?\]\s*)+\$[\w:]+\s*=|(?:if|foreach|while|switch|param)\s*\(|function\s+\S+\s*[{(]|(?:try|do)\s*\{|(?:cd|chdir|sl|Set-Location|pushd|Push-Location)\s+['\"]?HKLM:)|^(?!\s*(?:Invoke-Command|icm)\b).*\{\s*$",
         re.IGNORECASE | re.MULTILINE,
     ),
     "cmd": re.compile(
@@ -28,6 +62,45 @@ _DECIDES = {
 """Lines that only a shell can follow: what they set, decide or repeat."""
 
 
+def detect(text: str, file: str, surroundings: Surroundings, *, line_by_line: bool = True) -> Detected:
+    """What a text is. `line_by_line` False: reading it as plain commands has failed, so a shell is preferred."""
+    named = _ENDINGS.get(PureWindowsPath(file).suffix.lower())
+    if named is not None and not _is_pasted_session(text, Form(named)):
+        return Detected(Form(named), text, is_file=True)
+    if not line_by_line:
+        return Detected(Form(shell_of(text, surroundings) or Form.COMMANDS), text)
+    from failsim.scenario.prose.page import page_of
+
+    prose = page_of(text).is_prose  # line by line, its sentences would be mistaken for output
+    bare = behind_prompts(text) if is_transcript(text) and not prose else text
+    shell = shell_of(bare, surroundings) if prose or decides(bare) else None
+    return Detected(Form.COMMANDS, text) if shell is None else Detected(Form(shell), bare)
+
+
+def as_script(detected: Detected) -> str:
+    """The script that does what the lines do when they are typed at a prompt."""
+    form, text, _ = detected
+    return as_in_a_file(text) if form is Form.CMD else in_sessions(text) if form is Form.POWERSHELL else text
+
+
+def is_script(file: str) -> bool:
+    """Whether a file is a script, by its name: a shell runs it without a pause."""
+    return PureWindowsPath(file).suffix.lower() in _ENDINGS
+
+
+def is_transcript(text: str) -> bool:
+    """Whether a text shows what was typed, behind prompts."""
+    return any(PROMPT.match(line.value) for line in lines(text))
+
+
+def _is_pasted_session(text: str, form: Form) -> bool:
+    """Whether a file that is named like a script has a prompt where a statement would begin."""
+    if not is_transcript(text):
+        return False
+    prompts = (PROMPT.match(line.value) for line in lines(_NO_CODE[form].sub(" _ ", text)))
+    return any(prompt is not None and not _REDIRECTED.match(prompt[0]) for prompt in prompts)
+
+
 def decides(text: str) -> bool:
     """Whether a text has lines that matter to later ones."""
     return any(each.search(text) for each in _DECIDES.values())
@@ -35,6 +108,10 @@ def decides(text: str) -> bool:
 
 def shell_of(text: str, surroundings: Surroundings) -> str | None:
     """The shell by its name; None: the text is nothing but commands, one below the other."""
+    from failsim.scenario.prose.page import RESTARTS
+    from failsim.shells.powershell.line import knows
+    from failsim.shells.sequence import prose
+
     needed = next((shell for shell, each in _DECIDES.items() if each.search(text)), None)
     if needed == "powershell" and knows(text):
         return needed
@@ -49,6 +126,11 @@ def shell_of(text: str, surroundings: Surroundings) -> str | None:
 
 def _is_told(text: str, surroundings: Surroundings) -> bool:
     """Whether a text says on which nodes its commands are typed, or how the cluster was."""
+    from failsim.scenario.prose.commands import Claim, Instruction
+    from failsim.scenario.prose.doubts import doubted
+    from failsim.scenario.prose.page import page_of
+    from failsim.scenario.prose.reading import read
+
     reading = read(text, surroundings.names, surroundings.registry or EMPTY)
     found = [] if reading is None else doubted(reading, page_of(text), surroundings.names, surroundings.node)
     return any(each.nodes if isinstance(each, Instruction) else each.why != NO_COMMAND for each in found) or any(

@@ -6,6 +6,7 @@ Errors: `ScenarioError`.
 from __future__ import annotations
 
 from pathlib import PureWindowsPath
+from typing import Any
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Window
@@ -28,6 +29,7 @@ from failsim.scenario.loading.faults import ABOUT_NETWORKS, fault
 from failsim.scenario.loading.source import Source, entries, one_or_more
 from failsim.scenario.model import After, App, At, Do, Fault, May, Place, Script, Step
 from failsim.scenario.not_here import PROMPT
+from failsim.scenario.supplied import KEYS, InputError, check_fit, supplied, with_inputs
 from failsim.scenario.words import MoreError
 from failsim.shells.starting import SHELLS, start
 from failsim.shells.surroundings import Surroundings, SyntaxProblem, names_of
@@ -67,15 +69,17 @@ class Steps:
             problem = f"a step has both '{kinds[0]}' and '{kinds[1]}'" if kinds else "a step does nothing"
             raise self._source.fail(item, f"{problem}; it has 'do' (commands), 'script' or 'fault'")
         if "script" in item.value:
-            self._only(item, "script", ("at", "script", "shell", "on", "pace"))
+            self._only(item, "script", ("at", "script", "shell", "on", "pace", "line", *KEYS))
             return Step(act=self._script(item), when=when, place=Place(item.line, item.column))
         if "fault" in item.value:
             self._only(item, "fault", ("at", *FAULT))
             return Step(
                 act=fault(self._source, self.plan, self.resources, item), when=when, place=Place(item.line, item.column)
             )
-        self._only(item, "do", ("at", "do", "on", "app", "view", "as"))
+        self._only(item, "do", ("at", "do", "on", "app", "view", "as", "line"))
         act = self._typed(item)
+        if isinstance(act, Script):
+            act = replace(act, text=_lines_above(item) + act.text)
         if label_item is not None:
             label = str(label_item.value)
             if label in self.labels:
@@ -116,16 +120,23 @@ class Steps:
         text, on, shell, pace = item.value["script"], item.get("on"), item.get("shell"), item.get("pace")
         node = self.plan.nodes[0] if on is None else self._source.known(on, self.plan.nodes, "node")
         named = "powershell" if shell is None else self._source.known(shell, tuple(SHELLS), "shell")
+        around = Surroundings(names_of(self.plan), node)
         try:
-            start(named, text.value, Surroundings(names_of(self.plan), node))
+            start(named, text.value, around)
         except SyntaxProblem as problem:
             line = text.value.count("\n", 0, problem.offset) + 1
             raise self._source.fail(text, f"line {line}: {problem.problem}") from None
+        try:
+            inputs = supplied(**{key: _as_written(item.value[key]) for key in KEYS if key in item.value})
+            check_fit(inputs, named, around)
+        except InputError as error:
+            raise self._source.fail(item.value[error.name], str(error)) from None
         self.scripts = True
         self._scripts.append(text.value)
         length = 0 if pace is None else self._source.span(pace)
-        files = self._source.named_in(text.value)
-        return Script(named, text.value, node, "script", length, files, self._source.code_page)
+        files = self._source.named_in(with_inputs(text.value, inputs))
+        whole = _lines_above(item) + text.value
+        return Script(named, whole, node, "script", length, files, self._source.code_page, inputs)
 
     def _typed(self, item: Item) -> Do | App | Script:
         """Plain commands are data; what says them in other words is taken apart, and what is more a shell runs."""
@@ -315,6 +326,21 @@ class Steps:
             problem = "'may' takes commands to the cluster; what is written at any time is a step with a window"
             raise self._source.fail(item.value["do"], problem)
         return act
+
+
+def _lines_above(step: Item) -> str:
+    """Empty lines that give the step's text the line number that `line:` states."""
+    line = step.get("line")
+    return "" if line is None else "\n" * int(line.value - 1)
+
+
+def _as_written(item: Item) -> Any:
+    """The data of an item, with numbers as text: leading zeros matter in an argument."""
+    if isinstance(item.value, dict):
+        return {name: _as_written(each) for name, each in item.items()}
+    if isinstance(item.value, list):
+        return [_as_written(each) for each in item.value]
+    return item.padded or str(item.value)
 
 
 def _part(item: Item, start: int, end: int | None = None, *, text: str | None = None) -> Item:

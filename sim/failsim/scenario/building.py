@@ -1,0 +1,88 @@
+"""The one builder of a procedure's scenario: for scripts, pasted lines and tickets alike."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from functools import lru_cache
+from pathlib import PureWindowsPath
+from typing import Any
+
+from failsim.cluster.profile import Profile, Span, Window
+from failsim.history.expect import Expect, ExpectedWrite
+from failsim.history.verdict import Fate
+from failsim.scenario.document import compose
+from failsim.scenario.loading.source import Source
+from failsim.scenario.model import After, Fault, FaultKind, Scenario, Step
+from failsim.scenario.times import format_time
+from failsim.scenario.written import write
+from msgspec.structs import replace
+
+SURVIVES = (Fate.KEPT, Fate.SUPERSEDED)
+"""The fates of a write that is still there, or that a later line replaced."""
+
+Written = tuple[Step, dict[str, Any]]
+"""A step, and its keys in YAML."""
+
+
+def build(
+    cluster: Scenario,
+    source: Source,
+    steps: Sequence[Written],
+    labels: Iterable[str],
+    *,
+    failing: str | None,
+    after: Span,
+    detail: str = "",
+) -> Scenario:
+    """The scenario that runs these steps on a cluster. The cluster's own steps and expectations are dropped.
+
+    `labels`: the writes that must survive. `failing`: the node that loses power, `after` the last step.
+    `detail`: an addition to the title.
+    """
+    name, of = (PureWindowsPath(file).name for file in (source.file, cluster.file))
+    title = f"{name} on the cluster of {of or cluster.title}{detail}"
+    if failing is not None:
+        crash = Step(act=Fault(FaultKind.CRASH, node=failing), when=After(after))
+        steps = (*steps, (crash, {"at": written_span(after, "+"), "fault": "crash", "node": failing}))
+        title += f", then {failing} loses power"
+    found = replace(
+        cluster,
+        title=title,
+        about="",
+        steps=tuple(step for step, _ in steps),
+        until=None,
+        choices={},
+        expect=Expect(writes={label: ExpectedWrite(SURVIVES) for label in labels}),
+        file="",
+        sha256="",
+        text="",
+        remarks=tuple(source.remarks),
+    )
+    if source.read or not cluster.text:
+        return found
+    return replace(found, text=as_text(found, cluster, [keys for _, keys in steps]))
+
+
+def as_text(scenario: Scenario, cluster: Scenario, steps: list[dict[str, Any]]) -> str:
+    """The scenario on the other one's cluster as YAML, which needs no file beside it."""
+    kept = _cluster_as_text(cluster.text, cluster.file, scenario.generation)
+    stated = {label: [str(fate) for fate in each.fates] for label, each in scenario.expect.writes.items()}
+    expected: dict[str, Any] = {"expect": {"writes": stated}} if stated else {}
+    return write({"scenario": scenario.title}) + kept + write({"steps": steps, **expected})
+
+
+@lru_cache(16)
+def _cluster_as_text(text: str, file: str, generation: Profile | None) -> str:
+    """What is taken of a scenario: the same for every text that is tried on it."""
+    document = compose(text.encode("utf-8", "surrogatepass"), file).data()
+    kept = {part: document[part] for part in ("cluster", "registry", "may") if part in document}
+    if generation is not None:
+        kept["cluster"] = {**kept["cluster"], "profile": str(generation)}
+    return write(kept)
+
+
+def written_span(span: Span, sign: str = "") -> Any:
+    """A time, or a window of times, as a scenario has it."""
+    if isinstance(span, Window):
+        return {"between": [f"{sign}{format_time(time)}" for time in (span.low, span.high)]}
+    return f"{sign}{format_time(span)}"
