@@ -2,7 +2,7 @@
 
 Knows:    remarks, `^` and a backtick that continue a line, and blocks for other nodes, which hold several.
 Sources:  about_Line_Editing and about_Comments of Windows PowerShell 5.1; cmd.exe's `help cmd`.
-Errors:   `ScenarioError` for bytes that are no text.
+Errors:   `ScenarioError` for bytes that are no text, and for a format that is not supported (`formats`).
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 
 from failsim.scenario.command_text import PROGRAMS
 from failsim.scenario.document import Item, ScenarioError
+from failsim.scenario.formats import binary_problem, text_problem
 from failsim.scenario.not_here import IDLE, PROMPT
 from failsim.text import WESTERN, TextError, read_text
 
@@ -69,10 +70,15 @@ class Typed(Item):
 
 def text_of(data: bytes, file: str, code_page: int = WESTERN) -> str:
     """The text of a file as Notepad, an editor or a shell wrote it. Raises ScenarioError."""
+    if problem := binary_problem(data):
+        raise ScenarioError(file, 1, 1, problem)
     try:
-        return read_text(data, code_page).text
+        text = read_text(data, code_page).text
     except TextError as error:
         raise ScenarioError(file, error.line, error.column, error.problem) from None
+    if problem := text_problem(text):
+        raise ScenarioError(file, 1, 1, problem)
+    return text
 
 
 def lines(text: str) -> Iterator[Typed]:

@@ -94,7 +94,7 @@ class _Doubts:
         self.page, self.names = page, names
         found, self.apart, self.talk = reading.steps, reading.apart, {each.line for each in reading.talk}
         self.typed = [each for each in found if isinstance(each, Instruction) and not REMARK.match(each.text)]
-        self.told = {each.line for each in found if type(each) is Left}
+        self.told = {each.line for each in found if not isinstance(each, Instruction | Claim)}
         # `Passive node: DB2` may head what is typed there, so it explains nothing.
         self.claims = [each for each in found if isinstance(each, Claim) and not (each.denied and ":" in each.text)]
         self.claims += [claim for each in found for claim in each.given]

@@ -24,6 +24,7 @@ from failsim.scenario.prose.places import ANY, OUTSIDE, by_role, only_says_where
 from failsim.scenario.prose.talk import is_talk
 from failsim.scenario.prose.windows import Editor
 from failsim.scenario.words import Names
+from msgspec.structs import replace
 
 _SHOWS = re.compile(r"(?<=\S)\s+(?:->|=>|\u2192)\s[^\"']*\Z")
 """What a plan expects behind a command: `reg query ... -> 104`."""
@@ -180,7 +181,7 @@ class Notes:
                 told.add(each.line)
                 said = each.clause.strip()
                 of = "" if each.text.strip(" .") == said.strip(" .") else f"'{said}': "
-                steps.append(Left(each.line, each.text, f"{of}{each.why}", each.given))
+                steps.append(replace(each, why=f"{of}{each.why}"))
         if not changing(every):  # there is nothing to back out of
             spared = [each for each in talk if each.clause.endswith(OTHER_CASE) and changing(each.clause)]
             steps += [Left(each.line, each.text, UNSURE) for each in spared]

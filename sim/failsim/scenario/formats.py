@@ -1,0 +1,59 @@
+"""File formats that failsim cannot analyze, recognized by their content so that the error can name them.
+
+Sources:  the signatures in ISO 32000 (PDF), MS-CFB and MS-DOC (.doc), ECMA-376 (.docx) and the RTF specification; the
+          playbook keywords in Ansible's documentation.
+"""
+
+from __future__ import annotations
+
+import re
+
+_AS_TEXT = "save it as plain text (.txt), or copy its steps into a text file"
+_AS_COMMANDS = "write its changes as commands in a .ps1, .cmd or .txt file"
+
+_PDF = re.compile(rb"(?:\A(?:\xef\xbb\xbf)?|[\r\n])\s*%PDF-\d")
+_HEAD = 1024
+"""PDF readers accept the signature anywhere in this many bytes."""
+
+_COMPOUND, _ZIP = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", b"PK\x03\x04"
+
+_ROOT = re.compile(r"(?:\s|<!--.*?-->|<[?!][^>]*>)*+<(?P<tag>[\w:.-]+)", re.DOTALL)
+_HTML = re.compile(r"html|body|div|span|p|pre|code|[ou]l|li|h[1-6]|b|i|em|strong|table|section|article|ac:.*", re.I)
+"""Root elements of a web or wiki page, which is read as a ticket."""
+
+_YAML = re.compile(r"(?:\s|#.*|---|%YAML.*)*+(?:-\s+[a-z_][\w.]*:\s|[a-z_]+:\s*\n)")
+_ANSIBLE = re.compile(
+    r"^[ \t-]*(?:hosts:\s|import_playbook:\s|(?:ansible|community|microsoft)\.\w+\.\w+:\s|win_\w+:\s)", re.MULTILINE
+)
+
+
+def binary_problem(data: bytes) -> str:
+    """Why a document with these bytes is refused; empty if it has no known signature."""
+    if _PDF.search(data, 0, _HEAD):
+        return _refused("a PDF document", _AS_TEXT)
+    if data.startswith(_COMPOUND):
+        word = "WordDocument".encode("utf-16-le") in data
+        return _refused("a Word document (.doc)" if word else "an Office file (Word, Excel or Outlook)", _AS_TEXT)
+    if data.startswith(_ZIP):
+        word = b"word/document" in data
+        return _refused("a Word document (.docx)" if word else "a ZIP archive or an Office document", _AS_TEXT)
+    return ""
+
+
+def text_problem(text: str) -> str:
+    """Why a file with this text is refused; empty if it may be a script or a ticket."""
+    if text.lstrip().startswith("{\\rtf"):
+        return _refused("a Word or WordPad document (RTF)", _AS_TEXT)
+    root = _ROOT.match(text)
+    if root is not None and not _HTML.fullmatch(root["tag"]):
+        if 'progid="Word.Document"' in root[0] or root["tag"].startswith("w:"):
+            return _refused("a Word XML document", _AS_TEXT)
+        if "<?xml" in root[0] or f"</{root['tag']}>" in text or text.rstrip().endswith("/>"):
+            return _refused("an XML file", _AS_COMMANDS)
+    if _YAML.match(text) and _ANSIBLE.search(text):
+        return _refused("an Ansible playbook", _AS_COMMANDS)
+    return ""
+
+
+def _refused(kind: str, fix: str) -> str:
+    return f"this is {kind}, which failsim cannot analyze; {fix}"
