@@ -32,8 +32,8 @@ def audit(cluster: str, page: str | None, as_json: bool) -> int:
     CLUSTER is the folder that the script of 'failsim collector' writes on a node, or a .zip of it; or a folder of what
     you have: a saved HKLM\\Cluster, printed cmdlets, each node's exported keys.
 
-    Status 0: nothing; 1: an edit will be undone, or a checkpoint has no key to save; 3: other findings only, which may
-    be meant.
+    Status 0: nothing; 1: an edit will be undone, or a checkpoint has no key to save; 3: inconclusive (a node was not
+    read, or two exports of a node disagree), or other findings only, which may be meant.
     """
     try:
         found = run_audit(cluster)
@@ -45,7 +45,7 @@ def audit(cluster: str, page: str | None, as_json: bool) -> int:
         print_json([found.to_json()])
     else:
         show_audit(found, console())
-    return 1 if not found.passed else 3 if found.findings else 0
+    return found.exit_code
 
 
 @click.command(epilog=examples(("failsim collector --out collector.ps1", "")))

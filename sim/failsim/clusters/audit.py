@@ -17,19 +17,18 @@ from typing import Any
 
 import msgspec
 from failsim.clusters.folder import BRING
-from failsim.clusters.model import Cluster, ClusterError, Local, Resource, Unread, same
+from failsim.clusters.model import Cluster, ClusterError, Local, Resource, Unread, differ, mask_of, same
 from failsim.clusters.reader import read_cluster
 from failsim.history import events
 from failsim.history.resource_types import service_of
 from failsim.judge.retyped import edit_command
 from failsim.judge.tool import Tool
-from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Type, Value, as_typed, diff
-from failsim.registry.files import with_end
+from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Value, as_typed, diff
+from failsim.registry.placeholders import MASKED as MASKED  # noqa: PLC0414 - released under this name
 
-MASKED = "(masked"
-"""How a value begins that was taken out as a secret; what follows is what two of them are compared by."""
-
-ONLINE = "Online"
+ONLINE, OFFLINE, WAITING = "Online", "Offline", "WaitingToComeOnline"
+NO_CHECKPOINTS = "checkpoints of "
+"""How the collector begins an entry of `missed` for a resource whose checkpoints it could not list."""
 FIRST_OF_WSFC = 6000
 """The build of Server 2008, whose clusters have cmdlets."""
 SERVICES = KeyPath.parse(r"SYSTEM\ControlSet001\Services")
@@ -98,18 +97,30 @@ class Coverage(msgspec.Struct, frozen=True):
 
 
 class Audit(msgspec.Struct, frozen=True):
-    """All findings on a cluster, which keys checkpoints hold, and what could not be looked at."""
+    """All findings on a cluster, which keys checkpoints hold, and what could not be looked at.
+
+    `inconclusive`: the gaps that could hide an edit: nodes or checkpointed keys that were not read, and exports of one
+    node that disagree.
+    """
 
     cluster: str
     findings: tuple[Finding, ...]
     unread: tuple[Unread, ...] = ()
     missed: tuple[str, ...] = ()
     coverage: tuple[Coverage, ...] = ()
+    inconclusive: tuple[str, ...] = ()
 
     @property
     def passed(self) -> bool:
-        """Whether the next failover undoes no edit, and every checkpoint has its key."""
-        return not any(finding.kind in (Kind.EDITED, Kind.MISSING) for finding in self.findings)
+        """Whether the next failover is known to undo no edit, and every checkpoint has its key."""
+        return self.exit_code != 1 and not self.inconclusive
+
+    @property
+    def exit_code(self) -> int:
+        """1: an edit will be undone, or a checkpoint has no key. 3: inconclusive, or other findings only. Else 0."""
+        if any(finding.kind in (Kind.EDITED, Kind.MISSING) for finding in self.findings):
+            return 1
+        return 3 if self.findings or self.inconclusive else 0
 
     def to_json(self) -> dict[str, Any]:
         return {
@@ -119,6 +130,7 @@ class Audit(msgspec.Struct, frozen=True):
             "unread": [{"file": each.file, "why": each.why} for each in self.unread],
             "missed": list(self.missed),
             "coverage": [each.to_json() for each in self.coverage],
+            "inconclusive": list(self.inconclusive),
         }
 
 
@@ -144,11 +156,37 @@ def audited(cluster: Cluster) -> Audit:
     bare = outside_checkpoints(cluster)
     for top, owner in outside(cluster):
         found += _unprotected(cluster, bare, top, owner)
+    if cluster.conflicts():
+        found = [finding for finding in found if not _is_disputed(cluster, finding)]
     order = list(Kind)
     found.sort(key=lambda finding: order.index(finding.kind))  # stable: the worst kind first
     coverage = tuple(_coverage(cluster, bare, found))
     missed = (*cluster.missed, *_gaps(cluster, coverage))
-    return Audit(cluster.name, tuple(found), cluster.unread, missed, coverage)
+    return Audit(cluster.name, tuple(found), cluster.unread, missed, coverage, tuple(_inconclusive(cluster, coverage)))
+
+
+def _is_disputed(cluster: Cluster, finding: Finding) -> bool:
+    """Whether the finding compares a value on which two exports of a node disagree."""
+    resource = next((each for each in cluster.resources if each.name == finding.resource), None)
+    nodes = cluster.registry if resource is None else (finding.node, cluster.host(resource))
+    return any(
+        (finding.key, finding.value) in cluster.registry[node].disputed for node in nodes if node in cluster.registry
+    )
+
+
+def _inconclusive(cluster: Cluster, coverage: tuple[Coverage, ...]) -> Iterator[str]:
+    """Why the audit cannot pass, even without a finding."""
+    unread = {node for each in coverage if each.held for node in each.unknown}
+    for node, local in cluster.registry.items():
+        if not (local.tops or local.absent):
+            yield f"The registry of {node} was not read. Collect it again."
+        elif node in unread:
+            yield f"Some checkpointed keys were not read on {node}. Collect them again."
+    for each in cluster.missed:
+        if each.startswith(NO_CHECKPOINTS):
+            yield f"The {each.partition(': ')[0]} could not be listed. Collect the cluster again."
+    for conflict in cluster.conflicts():
+        yield f"{conflict}. Remove the outdated file."
 
 
 def _coverage(cluster: Cluster, bare: dict[str, KeyTree], found: list[Finding]) -> Iterator[Coverage]:
@@ -236,13 +274,14 @@ def _elsewhere(
 ) -> Iterator[Finding]:
     """What another node has instead of what stands on the host."""
     (owner, truth), (node, local, copy) = host, other
-    left, since = _left(cluster, resource.name, node)
+    (left, attempts), since = _left(cluster, resource.name, node), cluster.states_since
     for path, name, here, right in _differences(copy, truth):
         place = KeyPath((*key.names, *path))
         written = local.written_at(place)
         if written is not None and left is not None and written <= left:
             continue  # what it had when the resource left it
-        edited = written is not None and written > (left or since or written)
+        restored = written is not None and any(begin <= written <= end for begin, end in attempts)
+        edited = written is not None and written > (left or since or written) and not restored
         what = _named(place, name)
         why = f"{what} is different on {node}: an edit, or what it had when {resource.name} last ran there"
         if edited:
@@ -267,17 +306,27 @@ def _elsewhere(
         )
 
 
-def _left(cluster: Cluster, resource: str, node: str) -> tuple[datetime | None, datetime | None]:
-    """When the resource left the node; else since when it certainly was not there.
+def _left(cluster: Cluster, resource: str, node: str) -> tuple[datetime | None, list[tuple[datetime, datetime]]]:
+    """When the resource last stopped running on the node (None: not in the log), and the failed moves there since.
 
-    A node that crashes logs no end of it: then it has left when it comes online elsewhere.
+    A node that crashes logs no end of it: then it has left when it turns up elsewhere. A move that never reached Online
+    does not count as running there, but its restore may have written keys, so each is returned as a span of time.
     """
-    changes = [change for change in cluster.states if same(change.resource, resource)]
-    seen = [number for number, change in enumerate(changes) if same(change.node, node)]
-    if not seen:
-        return None, cluster.states_since
-    after = changes[seen[-1] : seen[-1] + 2]
-    return (after[-1] if after[0].state == ONLINE else after[0]).time, None
+    left: datetime | None = None
+    attempts: list[tuple[datetime, datetime]] = []
+    running, last = True, None  # before the log begins, it may have run there
+    for change in (each for each in cluster.states if same(each.resource, resource)):
+        if not same(change.node, node):
+            if running and left is not None and last is not None and last.state == ONLINE:
+                left = change.time
+            # The node's own log may not reach back to an event before `states_since`.
+            running = left is None and cluster.states_since is not None and change.time < cluster.states_since
+        elif change.state == ONLINE or (running and change.state != WAITING):
+            left, attempts, running = change.time, [], change.state != OFFLINE
+        elif last is not None and change.state not in (OFFLINE, WAITING):
+            attempts.append((last.time, change.time))
+        last = change
+    return left, attempts
 
 
 Difference = tuple[tuple[str, ...], str | None, Value | None, Value | None]
@@ -292,23 +341,8 @@ def _differences(copy: KeyTree, truth: KeyTree) -> Iterator[Difference]:
             key = (truth if created else copy).at(change.path)
             if key is not None and not key.values and not key.keys and (copy.at(change.path) is None) == created:
                 yield change.path, None, None, None
-        elif _comparable(change.before, change.after):
+        elif differ(change.before, change.after):
             yield change.path, change.name, change.before, change.after
-
-
-def _comparable(one: Value | None, other: Value | None) -> bool:
-    """Whether two data that are not the same say that the settings differ."""
-    if one is None or other is None:
-        return True
-    if with_end(one) == with_end(other):
-        return False
-    secrets = [each for each in map(_secret, (one, other)) if each is not None]
-    return not secrets or (len(secrets) == 2 and MASKED + ")" not in secrets)
-
-
-def _secret(value: Value) -> str | None:
-    plain = value.plain() if value.type == Type.SZ else None
-    return plain if isinstance(plain, str) and plain.startswith(MASKED) else None
 
 
 def _shared(cluster: Cluster) -> Iterator[Finding]:
@@ -404,7 +438,7 @@ def _tool(cluster: Cluster) -> Tool:
 
 def _typed(node: str, key: KeyPath, name: str | None, data: Value | None) -> tuple[str, ...]:
     """The command that gives a node that data; none where it cannot be typed, or is a secret."""
-    if data is not None and _secret(data) is not None:
+    if data is not None and mask_of(data) is not None:
         return ()
     kind = events.Change.DELETE if data is None else events.Change.SET
     event = events.Write(id=0, at=0, node=node, write=0, command=0, key=key, value=name, change=kind, data=data)

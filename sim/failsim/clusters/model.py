@@ -11,7 +11,9 @@ from collections.abc import Iterable
 from datetime import datetime
 
 import msgspec
-from failsim.registry import EMPTY, KeyPath, KeyTree, physical, upcase
+from failsim.registry import EMPTY, KeyPath, KeyTree, Type, Value, as_typed, physical, upcase
+from failsim.registry.files import with_end
+from failsim.registry.placeholders import MASKED
 
 
 class ClusterError(ValueError):
@@ -78,12 +80,16 @@ class Unread(msgspec.Struct, frozen=True):
 
 
 class Local(msgspec.Struct):
-    """What was collected of one node's registry: `tops` are the keys that were taken whole."""
+    """What was collected of one node's registry: `tops` are the keys that were taken whole.
+
+    `disputed`: the values, by key and name, on which two of its files disagree, each with the file that was read later.
+    """
 
     tree: KeyTree = EMPTY
     tops: list[KeyPath] = []
     absent: list[KeyPath] = []
     written: dict[KeyPath, datetime] = {}
+    disputed: dict[tuple[KeyPath, str], str] = {}
 
     def key(self, key: KeyPath) -> KeyTree | None:
         """What stands at a key that is `known`; None where the node has no such key."""
@@ -119,6 +125,17 @@ class Cluster(msgspec.Struct, frozen=True):
     def group(self, name: str) -> Group | None:
         return next((group for group in self.groups if same(group.name, name)), None)
 
+    def conflicts(self) -> list[str]:
+        """One line for each file that contradicts another export of the same node."""
+        found: dict[tuple[str, str], list[str]] = {}
+        for node, local in self.registry.items():
+            for (key, name), file in local.disputed.items():
+                found.setdefault((node, file), []).append(f"{as_typed(key)} : {name or '(default)'}")
+        return [
+            f"{file} and another export of {node} disagree on {first}" + (f" and {len(more):,} more" if more else "")
+            for (node, file), (first, *more) in found.items()
+        ]
+
     def host(self, resource: Resource) -> str:
         """The node that owns its group; empty where that is not known."""
         group = self.group(resource.group)
@@ -136,6 +153,22 @@ class Cluster(msgspec.Struct, frozen=True):
 def same(one: str, other: str) -> bool:
     """Whether Windows takes two names for equal."""
     return upcase(one) == upcase(other)
+
+
+def differ(one: Value | None, other: Value | None) -> bool:
+    """Whether two values that are not identical are different settings. Secrets are compared by their hashes."""
+    if one is None or other is None:
+        return True
+    if with_end(one) == with_end(other):
+        return False
+    masks = [each for each in map(mask_of, (one, other)) if each is not None]
+    return not masks or (len(masks) == 2 and MASKED + ")" not in masks)
+
+
+def mask_of(value: Value) -> str | None:
+    """The text that the collector put in place of a secret; None: the value is no secret."""
+    plain = value.plain() if value.type == Type.SZ else None
+    return plain if isinstance(plain, str) and plain.startswith(MASKED) else None
 
 
 def named(name: str, known: Iterable[str]) -> str:

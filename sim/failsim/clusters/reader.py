@@ -6,6 +6,8 @@ Errors: `ClusterError` for what holds no cluster at all. A file that cannot be r
 from __future__ import annotations
 
 import json
+from collections.abc import Callable, Iterator
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -22,17 +24,21 @@ from failsim.clusters.model import (
     Resource,
     StateChange,
     Unread,
+    differ,
     key_of,
     named,
     same,
 )
 from failsim.registry import (
+    EMPTY,
     WOW,
     HiveError,
     KeyPath,
+    KeyTree,
     RegDeleteKey,
     RegTextError,
     apply_reg,
+    diff,
     import_reg,
     in_view,
     physical,
@@ -75,7 +81,7 @@ def read_cluster(path: str | Path) -> Cluster:
                 node, key = named(name.partition("/")[0], names), hives.get(name.lower(), "")
             if node not in registry or (about is not None and "/" not in name):
                 raise ValueError("lies in no folder that is called as a node")
-            _take(registry[node], read(), key)
+            _take(registry[node], name, read(), key)
         except UNREADABLE as error:
             unread.append(Unread(name, reason(error)))
     _times_and_gaps(given, registry)
@@ -182,11 +188,26 @@ def _keys(given: Any) -> tuple[KeyPath, ...]:
     return tuple(dict.fromkeys(key for key in found if key is not None))
 
 
-def _take(local: Local, data: bytes, key: str) -> None:
+def _take(local: Local, name: str, data: bytes, key: str) -> None:
     """Add what a file holds to what is known of a node. Raises ValueError for one that cannot be read."""
-    if data[:4] == SIGNATURE:
-        _take_hive(local, data, key)
-        return
+    earlier, count = local.tree, len(local.tops)
+    alone = _take_hive(local, data, key) if data[:4] == SIGNATURE else _take_text(local, data)
+    for top in local.tops[count:]:
+        for other in local.tops[:count]:
+            if other.covers(top) or top.covers(other):
+                both = max(top, other, key=len)
+                local.disputed |= dict.fromkeys(_disagreements(both, earlier, alone()), name)
+
+
+def _disagreements(key: KeyPath, one: KeyTree, other: KeyTree) -> Iterator[tuple[KeyPath, str]]:
+    """The values in or below a key that are not the same in two exports of it."""
+    for change in diff(one.at(key) or EMPTY, other.at(key) or EMPTY):
+        if change.name is not None and differ(change.before, change.after):
+            yield KeyPath((*key.names, *change.path)), change.name
+
+
+def _take_text(local: Local, data: bytes) -> Callable[[], KeyTree]:
+    """Add a `.reg` file. Returns a function for the tree of this file alone, which is rarely needed."""
     if not data.rstrip(b"\x1a\0").endswith(b"\n"):
         raise ValueError("is cut off in the middle of a line; export it again")
     try:
@@ -194,12 +215,15 @@ def _take(local: Local, data: bytes, key: str) -> None:
     except RegTextError as error:
         raise ValueError(f"line {error.line}: {error.message}") from None
     local.tree = apply_reg(local.tree, file)
+    tops: list[KeyPath] = []
     for entry in file.entries:
-        if not isinstance(entry, RegDeleteKey) and not (local.tops and local.tops[-1].covers(entry.key)):
-            local.tops.append(entry.key)
+        if not isinstance(entry, RegDeleteKey) and not (tops and tops[-1].covers(entry.key)):
+            tops.append(entry.key)
+    local.tops += tops
+    return cache(lambda: apply_reg(EMPTY, file))
 
 
-def _take_hive(local: Local, data: bytes, key: str) -> None:
+def _take_hive(local: Local, data: bytes, key: str) -> Callable[[], KeyTree]:
     top = key_of(key)
     if top is None:
         raise ValueError(
@@ -216,6 +240,8 @@ def _take_hive(local: Local, data: bytes, key: str) -> None:
         moment = words.filetime(written)
         if moment is not None:
             local.written[KeyPath((*top.names, *names))] = moment
+    tree = local.tree
+    return lambda: tree
 
 
 def _times_and_gaps(given: dict[str, Any], registry: dict[str, Local]) -> None:

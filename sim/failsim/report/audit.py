@@ -29,14 +29,16 @@ TYPE_IF_MEANT = {Kind.EDITED, Kind.DIFFERS}
 def headline(audit: Audit) -> str:
     """The answer in a line."""
     nothing = "nothing that the next failover would undo"
+    if audit.inconclusive and not audit.findings:
+        return f"{audit.cluster or 'the cluster'}: inconclusive: no finding in what could be compared"
     told = counted(len(audit.findings), "finding") if audit.findings else nothing
-    some = " in what was collected" if audit.missed or audit.unread else ""
+    some = " in what was collected" if gaps(audit) else ""
     return f"{audit.cluster or 'the cluster'}: {told}{some}"
 
 
 def gaps(audit: Audit) -> list[str]:
     """What was not looked at."""
-    return [*(f"{each.file}: {each.why}" for each in audit.unread), *audit.missed]
+    return [*(f"{each.file}: {each.why}" for each in audit.unread), *audit.missed, *audit.inconclusive]
 
 
 def show_audit(audit: Audit, out: Console) -> None:

@@ -1,0 +1,21 @@
+"""Text that stands in for registry data that is not known: a masked secret, or a value that was not collected."""
+
+from __future__ import annotations
+
+import re
+
+from failsim.registry.values import Type, Value
+
+MASKED = "(masked"
+"""How a value begins that the collector took out as a secret. A hash may follow, by which two are compared."""
+
+NOT_COLLECTED = "(not collected)"
+"""The data of a value that a node may or may not have."""
+
+PLACEHOLDER = re.compile(r"\(masked(?: \w+)?\)|\(not collected\)")
+
+
+def is_placeholder(value: Value | None) -> bool:
+    """Whether the value's real data is unknown."""
+    plain = value.plain() if value is not None and value.type == Type.SZ else None
+    return isinstance(plain, str) and PLACEHOLDER.fullmatch(plain) is not None
