@@ -90,6 +90,7 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
     `stated_engine`: when its engine saves, where that is not as its generation does it.
     `clocks`: those of the nodes whose clock is not right.
     `networks`: by name, in order (`failsim.cluster.network`).
+    `collected`: for each node of a real cluster, the keys that were read completely; empty: it is written by hand.
     """
 
     nodes: tuple[str, ...]
@@ -105,6 +106,7 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
     stated_engine: dict[str, bool] = {}
     clocks: dict[str, NodeClock] = {}
     networks: dict[str, Role] = msgspec.field(default_factory=DEFAULT.copy)
+    collected: dict[str, tuple[KeyPath, ...]] = {}
 
     @property
     def quorum(self) -> QuorumConfiguration:

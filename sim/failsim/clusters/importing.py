@@ -7,7 +7,8 @@ Assumed:  an offline resource's checkpoint holds what stands on its owner: the i
 Missing:  a checkpoint whose key its host lacks saves nothing, and still has its image, which the next online brings
           back. An offline resource stands for it, so that nothing below the key is called kept.
 Unknown:  what a node was not asked for, and no checkpoint holds, has values there that are like nobody else's, so that
-          nothing is called the same on every node that may not be.
+          nothing is called the same on every node that may not be. So has a value on which two exports of
+          a node disagree. `collected` lists what each node was asked for: every other key is unknown.
 """
 
 from __future__ import annotations
@@ -16,10 +17,12 @@ from collections.abc import Iterable
 from typing import Any
 
 import msgspec
-from failsim.clusters.audit import MASKED, outside, outside_checkpoints
+from failsim.clusters.audit import outside, outside_checkpoints
 from failsim.clusters.model import Cluster, ClusterError, Group, Resource, named, same
+from failsim.clusters.printed import is_cut
 from failsim.history.resource_types import ResourceType, service_of
-from failsim.registry import KeyPath, KeyTree, Value, upcase, write_reg
+from failsim.registry import KeyPath, KeyTree, Value, as_typed, upcase, write_reg
+from failsim.registry.placeholders import MASKED, NOT_COLLECTED
 
 TYPES = frozenset(ResourceType)
 RELEASES = (
@@ -39,7 +42,7 @@ DATABASE = ("Cluster",)
 NODES, DISK, SHARE = "NodeMajority", "NodeAndDiskMajority", "NodeAndFileShareMajority"
 QUORUMS = (NODES, DISK, SHARE, "DiskOnly")
 """How votes are counted, by the words of Get-ClusterQuorum."""
-UNKNOWN = "(not collected)"
+UNKNOWN = NOT_COLLECTED
 """The data of a value that a node may have or not."""
 NUMBERS = (
     "RestartAction",
@@ -52,6 +55,9 @@ NUMBERS = (
 """The common properties that decide what becomes of a resource that fails."""
 OF_GROUPS = ("AutoFailbackType", "FailbackWindowStart", "FailbackWindowEnd", "FailoverThreshold", "FailoverPeriod")
 """Those that decide where a group goes, and whether it returns."""
+COMMON = frozenset(map(upcase, (*NUMBERS, "Description", "LooksAlivePollInterval", "IsAlivePollInterval")))
+NAMES = frozenset(map(upcase, ("ServiceName", "InstanceName", "Name", "VirtualServerName")))
+"""The private properties by which commands find a resource: a mask must not be taken for such a name."""
 ONLINE = "Online"
 
 
@@ -83,9 +89,16 @@ def imported(cluster: Cluster, folder: str) -> Imported:
     if down:
         notes.append(f"Not up today, and up here: {', '.join(down)}.")
     notes += [f"Not collected: {each}." for each in cluster.missed]
+    notes += [f"{each}. What they disagree on is unknown here." for each in cluster.conflicts()]
     document: dict[str, Any] = {
         "scenario": f"{cluster.name or 'The cluster'} as it was collected",
-        "cluster": {**_generation(cluster), **_quorum(cluster, nodes), "nodes": nodes, "groups": groups},
+        "cluster": {
+            **_generation(cluster),
+            **_quorum(cluster, nodes),
+            "nodes": nodes,
+            "groups": groups,
+            "collected": _collected(cluster),
+        },
         "registry": {node: {"file": f"{folder}/{node}.reg"} for node in nodes if f"{folder}/{node}.reg" in files},
     }
     if notes:
@@ -119,6 +132,17 @@ def _told(cluster: Cluster, notes: list[str]) -> Cluster:
     return msgspec.structs.replace(cluster, groups=tuple(groups), resources=tuple(resources))
 
 
+def _collected(cluster: Cluster) -> dict[str, list[str]]:
+    """The keys that were read completely: those of every node under `all`, then each node's others."""
+    asked = {
+        node: dict.fromkeys(key for key in (*local.tops, *local.absent) if key.names and key.folded[0] != "CLUSTER")
+        for node, local in cluster.registry.items()
+    }
+    common = {key: None for key in next(iter(asked.values())) if all(key in keys for keys in asked.values())}
+    own = {node: [as_typed(key) for key in keys if key not in common] for node, keys in asked.items()}
+    return {"all": [as_typed(key) for key in common], **{node: keys for node, keys in own.items() if keys}}
+
+
 def _files(cluster: Cluster, folder: str, notes: list[str]) -> dict[str, bytes]:
     """Each node's registry."""
     files = {}
@@ -131,6 +155,8 @@ def _files(cluster: Cluster, folder: str, notes: list[str]) -> dict[str, bytes]:
             if not local.known(top):
                 tree = tree.with_key(top, _together((tree.at(top), _unknown(anybody))))
                 unasked[node] = None
+        for key, name in local.disputed:
+            tree = tree.with_value(key, name, Value.sz(UNKNOWN))
         tree = tree.without_key(DATABASE)
         if tree.keys:
             try:
@@ -188,6 +214,33 @@ def _properties(resource: Resource) -> dict[str, Any]:
     if service := service_of(resource.type, told.get):
         found["ServiceName"] = service
     return found
+
+
+def _parameters(resource: Resource, properties: dict[str, Any]) -> dict[str, Any]:
+    """Its private properties that are not among `properties`, as a scenario writes registry data."""
+    found: dict[str, Any] = {}
+    taken = {*COMMON, *map(upcase, properties), ""}
+    for name, told in resource.parameters.items():
+        data = _data(told)
+        unknown = isinstance(data, str) and data.startswith((MASKED, UNKNOWN))
+        if upcase(name) not in taken and not (unknown and upcase(name) in NAMES):
+            found[name] = data
+        taken.add(upcase(name))
+    return found
+
+
+def _data(told: object) -> Any:
+    match told:
+        case int() if -(2**31) <= told < 2**32:
+            return told % 2**32
+        case int() if -(2**63) <= told < 2**64:
+            return {"type": "REG_QWORD", "data": told % 2**64}
+        case str() if not is_cut(told) and told.isprintable():
+            # The loader refuses plain text that looks like typed data.
+            return {"type": "REG_SZ", "data": told} if told.lower().startswith(("dword:", "hex", "reg_")) else told
+        case list() if all(isinstance(each, str) and each and each.isprintable() for each in told):
+            return told
+    return UNKNOWN
 
 
 def _quorum(cluster: Cluster, nodes: list[str]) -> dict[str, Any]:
@@ -256,6 +309,8 @@ def _resource(
         found["type"] = resource.type
     if properties := _properties(resource):
         found["properties"] = properties
+    if parameters := _parameters(resource, properties):
+        found["parameters"] = parameters
     if resource.state != ONLINE:
         found["state"] = "Offline"
     needs = [named(each, siblings) for each in resource.depends_on if named(each, siblings) in siblings]

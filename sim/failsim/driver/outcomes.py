@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby
 
 import msgspec
+from failsim.history.account import Status
 from failsim.history.events import Change
 from failsim.registry import KeyPath, KeyTree, Value, Win32
 from failsim.scenario.command import Shell
@@ -36,6 +37,7 @@ class Outcome(msgspec.Struct, frozen=True):
 
     `restored`: the writes are made by one RegRestoreKey of this key to this tree, which no watch sees.
     `file`: what the command leaves in a file of the run.
+    `doubt`: the status, reason and remedy of its entry in the account, if it touches keys that are not described.
     """
 
     edits: tuple[Edit, ...] = ()
@@ -44,6 +46,7 @@ class Outcome(msgspec.Struct, frozen=True):
     output: str = ""
     restored: tuple[KeyPath, KeyTree] | None = None
     file: RunFile | None = None
+    doubt: tuple[Status, str, str] | None = None
 
 
 def calls(edits: Iterable[Edit]) -> Iterator[tuple[Edit, ...]]:

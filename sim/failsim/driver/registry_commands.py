@@ -7,10 +7,11 @@ Sources: facts 33-35, 95-97, 104.
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 from failsim.cluster import database
-from failsim.driver import node_registries, updates
+from failsim.driver import node_registries, unknown_keys, updates
 from failsim.driver.databases import Purpose
 from failsim.driver.edits import outcome
 from failsim.driver.outcomes import Edit, Outcome, calls
@@ -52,6 +53,8 @@ def begin_edits(world: World, index: int, act: Do | App, command: Command) -> As
     )
     if found.error is not None:
         return Asked(number, node)
+    if found.doubt is not None:
+        unknown_keys.account(world, index, node, command, found.doubt)
     return _begun(world, command, Asked(number, node, shell=command.shell), found, by)
 
 
@@ -92,7 +95,8 @@ def outcome_of(world: World, node: str, act: Do | App, command: Command) -> Outc
         request, file, elsewhere = opened(world, node, request)
     if isinstance(request, ImportFile) and (undo := node_registries.undo_file(world, request.file)) is not None:
         file = undo
-    found = outcome(request, shell, root, file, lambda other: _root_of(world, node, other))
+    run = partial(outcome, request, shell, file=file, look=partial(_root_of, world, node))
+    found = run(root) if isinstance(act, App) else unknown_keys.settled(world, node, command, root, run)
     if elsewhere:
         text = f"ERROR: Error opening the file: it was written on {elsewhere} and is not on {node}."
         return replace(found, error=Win32.FILE_NOT_FOUND, status=1, output=text, restored=None)

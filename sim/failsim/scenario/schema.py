@@ -115,6 +115,7 @@ RESOURCE = _object(
         "checkpoints": _list(WORD, description="keys relative to HKEY_LOCAL_MACHINE"),
         "depends_on": _list(WORD, description="resources of the same group"),
         "properties": _map(VALUE, "common and private properties by their documented names"),
+        "parameters": _map(VALUE, "private properties of any name, as Get-ClusterParameter lists them"),
         "possible_owners": _list(WORD, minItems=1, description="the nodes that may host it; every node where left out"),
         "needs": _map(
             _map(ALLOWED),
@@ -188,6 +189,10 @@ CLUSTER = _object(
             "type": "integer",
             "description": "the nodes' Windows code page, in which files in ANSI are read; by default 1252",
         },
+        "collected": _map(
+            _list(WORD),
+            "of a real cluster: the keys that were read completely, for each node or 'all'; other keys are unknown",
+        ),
         "starts_at": {**CLOCK, "description": "the local time of day when time starts, such as '22:00'; 00:00 if not"},
         "clocks": _map(NODE_CLOCK),
         "groups": _map({"anyOf": [GROUP, {"type": "null"}]}),

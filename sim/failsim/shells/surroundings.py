@@ -6,11 +6,12 @@ import re
 from pathlib import PureWindowsPath
 
 from failsim.cluster.plan import ClusterPlan
-from failsim.registry import HiveError, KeyPath, KeyTree, physical, read_hive
+from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, physical, read_hive
+from failsim.registry.placeholders import PLACEHOLDER, is_placeholder
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.scenario.command import CompareKeys, QueryKey
 from failsim.scenario.words import CommandError, Files, Names, show
-from failsim.shells import windows
+from failsim.shells.described import HIDDEN_DATA, Described
 from failsim.shells.disks import Beside, Content, Disks, Written, bytes_of
 from failsim.shells.inputs import Inputs
 from failsim.shells.windows import FOLDER, has_file
@@ -20,6 +21,9 @@ from msgspec import Struct
 CONFIRMS = re.compile(r"\b(?:y(?:es)?\s*(?:/|or|,)\s*n(?:o)?|continue|proceed|sure|press)\b", re.IGNORECASE)
 """Questions that whoever runs a script answers with yes; what else it asks for, nobody knows here."""
 
+
+OTHER_PROVIDER = re.compile(r"(?!filesystem::)(?:[\w.]+\\)?\w{2,}:", re.IGNORECASE)
+"""A path on a PowerShell drive that has no drive letter, such as `Cert:`, or one that names its provider."""
 
 WHETHER_THERE = "of which nobody knows here whether it is there"
 """How what depends on a file ends."""
@@ -40,7 +44,7 @@ class Surroundings(Struct, frozen=True):
     They are on every node (assumed: whoever runs it there has them there). `registry`: the node's as a scenario lists
     it; None: there is no more than a script finds.
     `code_page`: that of files in ANSI. `several`: the text is one of several, of which others may leave files for it.
-    `inputs`: what the user supplies.
+    `inputs`: what the user supplies. `collected`: as `ClusterPlan.collected`.
     """
 
     names: Names
@@ -50,6 +54,7 @@ class Surroundings(Struct, frozen=True):
     code_page: int = WESTERN
     several: bool = False
     inputs: Inputs = Inputs()
+    collected: dict[str, tuple[KeyPath, ...]] = {}
 
     def readers(self, disks: Disks, node: str) -> Files:
         """How commands that run on this node read files: None is for one that the world has written, or nobody.
@@ -84,35 +89,61 @@ class Surroundings(Struct, frozen=True):
             return disks.files[place]
         return None if data is None else Beside(data, self.code_page)
 
-    def has_key(self, key: KeyPath) -> bool | None:
+    def described(self, node: str | None = None) -> Described:
+        """What is known of a node's registry; by default, of the node on which the script runs."""
+        listed = EMPTY if self.registry is None else self.registry
+        return Described(listed, tuple(self.names.services), self.collected.get(node or self.node))
+
+    def has_key(self, key: KeyPath, node: str | None = None) -> bool | None:
         """Whether a node has a key that is in no registry here; None: nobody knows."""
-        if self.registry is None:
-            return False
-        return windows.has_key(physical(key), self.registry, self.names.services)
+        return self.registry is not None and self.described(node).has_key(physical(key))
 
-    def has_more(self, key: KeyPath) -> bool:
-        """Whether a key may have values and keys that no scenario lists."""
-        return self.registry is not None and windows.has_more(physical(key))
+    def has_more(self, key: KeyPath, node: str | None = None) -> bool:
+        """Whether a key may have values and keys that the scenario does not describe."""
+        return self.registry is not None and self.described(node).has_more(physical(key))
 
-    def finds(self, asked: QueryKey | CompareKeys, *, found: bool) -> tuple[bool | None, str]:
-        """Whether `reg query` finds something, or `reg compare` both keys; None: nobody knows. And what depends on what
-        else it may say, ends in this; empty: it says no more. `found`: whether it does in what the scenario lists.
+    def finds(
+        self, asked: QueryKey | CompareKeys, *, found: bool, node: str | None = None, output: str = ""
+    ) -> tuple[bool | None, str]:
+        """Whether `reg query` finds something, or `reg compare` gives the simulated result; None: unknown.
+
+        The text is the reason for whatever depends on the rest of its output; empty: it prints nothing else.
+        `found` and `output`: the result on the simulated registry, when it is typed on `node`.
         """
         if isinstance(asked, CompareKeys):
-            keys = (asked.left.key, asked.right.key)
-            missing = next((key for key in keys if not found and self.has_key(key) is not False), None)
-            return (found, "") if missing is None else (None, windows.not_listed(physical(missing)))
-        key, more = asked.target.key, self.has_more(asked.target.key)
-        why = windows.not_listed(physical(key), asked.name or "")
+            for side in (asked.left, asked.right):
+                where = side.node or node
+                if self.has_more(side.key, where) if found else self.has_key(side.key, where) is not False:
+                    return None, self.described(where).reason(physical(side.key))
+                if found and self._hides_data(side.key, asked.name):
+                    return None, HIDDEN_DATA
+            return found, ""
+        key, node = asked.target.key, asked.target.node or node
+        more, why = self.has_more(key, node), self.described(node).reason(physical(key), asked.name or "")
+        if asked.search is not None and asked.search.data and self._hides_data(key, asked.name):
+            return found or None, HIDDEN_DATA
         if found:
-            return True, why if more and (asked.name is None or asked.search is not None) else ""
-        there = self.has_key(key)
+            if more and (asked.name is None or asked.search is not None or asked.recurse):
+                return True, why
+            return True, HIDDEN_DATA if PLACEHOLDER.search(output) else ""
+        there = self.has_key(key, node)
         if there and asked.name is None and asked.search is None:
             return True, why
-        return (None, why) if there is None or (there and more) else (False, "")
+        return (None, why) if there is None or more else (False, "")
+
+    def _hides_data(self, key: KeyPath, name: str | None) -> bool:
+        """Whether a value of this name (None: any) in or below the key is a placeholder."""
+        tree = None if self.registry is None else self.registry.at(physical(key))
+        return tree is not None and any(
+            is_placeholder(value) and (name is None or name.lower() == held.lower())
+            for _, below in tree.walk()
+            for held, value in below.values.items()
+        )
 
     def has(self, path: str, disks: Disks, node: str) -> bool | None:
         """Whether there is such a file or folder on this node; None: nobody knows here."""
+        if OTHER_PROVIDER.match(path):
+            return None
         if disks.known(path, node) is not None or self.data(path) is not None:
             return self.held(path, disks, node) is not None
         folder = path.strip('"').replace("/", "\\").rstrip("\\").lower()

@@ -54,6 +54,16 @@ def has_more(key: KeyPath) -> bool:
     return _OF_MANY.fullmatch(path) is not None or _OF_WINDOWS.match(path) is not None
 
 
+_OWN = re.compile(
+    r"(?:SYSTEM|HARDWARE|SAM|SECURITY|SOFTWARE(?:\\WOW6432NODE)?\\(?:MICROSOFT|POLICIES|CLASSES|ODBC))(?:\\|$)"
+)
+
+
+def is_own(key: KeyPath) -> bool:
+    """Whether a key lies where Windows and its components keep their settings."""
+    return _OWN.match("\\".join(key.folded)) is not None
+
+
 _OF_USERS = re.compile(
     r"(?:HKU|HKEY_USERS)(?:\\(?:S-1-5-(?:18|19|20)|\.DEFAULT)(?:\\(?:SOFTWARE|ENVIRONMENT))?)?"
     r"|(?:HKCU|HKEY_CURRENT_USER)(?:\\(?:SOFTWARE(?:\\MICROSOFT)?|ENVIRONMENT))?"

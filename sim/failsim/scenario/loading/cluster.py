@@ -41,7 +41,20 @@ def cluster(source: Source, item: Item) -> ClusterPlan:
         stated_engine={name: each.value for name, each in pairs(item.get("engine"))},
         clocks=_clocks(source, item.get("clocks"), nodes),
         networks=_networks(source, item.get("networks")),
+        collected=_collected(source, item.get("collected"), nodes),
     )
+
+
+def _collected(source: Source, item: Item | None, nodes: tuple[str, ...]) -> dict[str, tuple[KeyPath, ...]]:
+    """The keys that were read from each node. Nothing was read from a node that is not named."""
+    if item is None:
+        return {}
+    found: dict[str, tuple[KeyPath, ...]] = dict.fromkeys(nodes, ())
+    for name, listed in pairs(item):
+        keys = tuple(source.hklm(each, each.value) for each in listed.value)
+        for node in nodes if name == "all" else (source.known(item.keys[name], nodes, "node"),):
+            found[node] += keys
+    return found
 
 
 def _groups(source: Source, item: Item, nodes: tuple[str, ...]) -> tuple[dict[str, GroupPlan], dict[str, ResourcePlan]]:
@@ -99,7 +112,7 @@ def _resource(
         type=kind,
         depends_on=depends_on,
         checkpoints=tuple(checkpoints),
-        properties=_properties(source, item, {**database.COMMON, **database.PRIVATE}),
+        properties=_with_parameters(source, item, _properties(source, item, {**database.COMMON, **database.PRIVATE})),
         possible_owners=None if owners is None else _possible_owners(source, owners, nodes),
         needs=_needs(source, item.get("needs")),
         reads=Reads.START if reads is None else Reads(reads.value),
@@ -204,6 +217,19 @@ def _allowed(source: Source, item: Item) -> Between | OneOf:
 def _properties(source: Source, item: Item, known: dict[str, str]) -> dict[str, Value]:
     found = item.get("properties")
     return {name: _prop(source, item, name, value, known) for name, value in pairs(found)}
+
+
+def _with_parameters(source: Source, item: Item, properties: dict[str, Value]) -> dict[str, Value]:
+    """A resource's `properties`, followed by its `parameters`: private properties of any name."""
+    found = dict(properties)
+    for name, value in pairs(item.get("parameters")):
+        place = item.value["parameters"].keys[name]
+        if find(name, database.COMMON) is not None:
+            raise source.fail(place, f"{quoted(name)} is a common property; move it to 'properties'")
+        if find(name, found) is not None:
+            raise source.fail(place, f"a second parameter {quoted(name)}; Windows takes the names for equal")
+        found[name] = source.value(value)
+    return found
 
 
 def _prop(source: Source, item: Item, name: str, value: Item, known: dict[str, str]) -> Value:
