@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from pathlib import PureWindowsPath
 from typing import Any
 
+from failsim.history.account import Entry, Location, Status
 from failsim.scenario.cmdlets import ALIASES, FOLLOWED
 from failsim.scenario.command_text import PROGRAMS
 from failsim.scenario.document import quoted
@@ -111,3 +112,15 @@ def as_keys(inputs: Inputs) -> dict[str, Any]:
     """The inputs as keys of a `script:` step."""
     values = (list(inputs.arguments), inputs.call, inputs.environment, list(inputs.harmless))
     return {key: value for key, value in zip(KEYS, values, strict=True) if value}
+
+
+def assumed(inputs: Inputs) -> list[Entry]:
+    """The inputs as assumptions of a run. They belong to no line, which is line 0."""
+    words = " ".join(f'"{word}"' if not word or " " in word else word for word in inputs.arguments)
+    found = [
+        (words, "the script's arguments"),
+        (inputs.call, "called after the script has run"),
+        *((f"{name.upper()}={value}", "an environment variable") for name, value in inputs.environment.items()),
+        *((name, "declared harmless") for name in inputs.harmless),
+    ]
+    return [Entry(Status.ASSUMED, Location(0), text, why) for text, why in found if text]
