@@ -29,33 +29,35 @@ from failsim.shells.powershell.scanning import (
     Scanner,
 )
 
-CHANGEABLE = ("var", "member", "index")
+CHANGEABLE = ("var", "member", "index", "call")
 CHANGES = re.compile(r"[ \t]*(\+\+|--)")
 MEMBER = re.compile(r"\w+")
+TYPE_ARGUMENTS = re.compile(r"\[[A-Za-z][\w.,\[\] ]*\](?=\()")
 
 
 class Expressions(Scanner):
     """Reads values; what stands in braces and brackets is a matter of `reading`."""
 
-    def expression(self) -> Node:
+    def expression(self, *, one: bool = False) -> Node:
+        """A whole expression; `one`: a comma ends it."""
         begin = self.at
-        value = self.binary(0)
+        value = self.binary(0, one=one)
         back = self.at
         self.blank()
         if self.sees("??") and not self.sees("??="):
             self.is_newer("'??'")
             self.at += 2
             self.breaks()
-            return "coalesce", begin, value, self.expression()
-        if self.sees("?") and self.text[self.at + 1 : self.at + 2] in (" ", "\t", "\r", "\n"):
+            return "coalesce", begin, value, self.expression(one=one)
+        if self.sees("?") and not self.sees("??"):
             self.is_newer("'? :'")
             self.at += 1
             self.breaks()
-            yes = self.expression()
+            yes = self.expression(one=one)
             self.breaks()
             self.needs(":", "'CONDITION ? YES : NO'")
             self.breaks()
-            return "ternary", begin, value, yes, self.expression()
+            return "ternary", begin, value, yes, self.expression(one=one)
         self.at = back
         return value
 
@@ -84,7 +86,7 @@ class Expressions(Scanner):
                 return ".."
             char = self.text[self.at : self.at + 1]
             plain = "-" if char and char in DASH else char
-            if not char or plain not in names or names == "." or self.text[self.at + 1 : self.at + 2] == "=":
+            if not char or plain not in names or names == "." or self.text[self.at + 1 : self.at + 2] in ("=", ">"):
                 return None
             if plain == "-" and OPERATOR.match(self.text, self.at):
                 return None
@@ -124,7 +126,7 @@ class Expressions(Scanner):
         for change in ("++", "--"):
             if self.takes(change):
                 self.blank()
-                return "change", begin, self.unary(), 1 if change == "++" else -1, False
+                return "change", begin, as_target(self.unary()), 1 if change == "++" else -1, False
         if self.takes("!"):
             self.blank()
             return "unary", begin, "not", self.unary()
@@ -169,7 +171,14 @@ class Expressions(Scanner):
         while self.at < len(self.text):
             begin = self.at
             if self.sees("?.") or self.sees("?["):
-                return value
+                if in_command:
+                    return value
+                self.is_newer("'?.'")
+                self.at += 1
+                if has_calls(value):  # it must be evaluated only once
+                    continue
+                is_null = "binary", begin, "eq", ("var", begin, "null"), value
+                return "ternary", begin, is_null, ("var", begin, "null"), self.postfix(value)
             if self.sees("::") or (self.sees(".") and not self.sees("..")):
                 static = self.sees("::")
                 self.at += 2 if static else 1
@@ -179,6 +188,8 @@ class Expressions(Scanner):
                     self.at = begin
                     return value
                 name = self._member_name()
+                if name[0] == "const" and (types := TYPE_ARGUMENTS.match(self.text, self.at)):
+                    self.at, name = types.end(), ("const", name[1], name[2] + types[0])
                 if self.sees("("):
                     self.at += 1
                     value = "call", begin, value, name, self._arguments(), static
@@ -195,7 +206,7 @@ class Expressions(Scanner):
                 value = "index", begin, value, index
             elif not in_command and value[0] in CHANGEABLE and (change := CHANGES.match(self.text, self.at)):
                 self.at = change.end()
-                return "change", begin, value, 1 if change[1] == "++" else -1, True
+                return "change", begin, as_target(value), 1 if change[1] == "++" else -1, True
             else:
                 return value
         return value
@@ -204,12 +215,16 @@ class Expressions(Scanner):
         word = MEMBER.match(self.text, self.at)
         if word is not None:
             self.at = word.end()
+            if re.fullmatch("[0-9]{1,9}", word[0]):  # `$table.1` has a number as its key
+                return "number", self.at, ("whole", word[0], 1, ""), word[0]
             return "const", self.at, word[0]
         char = self.text[self.at : self.at + 1]
         if char and char in SINGLE + DOUBLE:
             return self.string()
-        if char in ("$", "(", "{"):
+        if char in ("$", "(", "{", "@"):
             return self.primary()
+        if char == "[":
+            return self.unary()
         raise self.problem("the name of a property or method goes on behind a dot, and none stands here")
 
     def _arguments(self) -> list[Node]:
@@ -218,7 +233,7 @@ class Expressions(Scanner):
             self.breaks()
             if self.takes(")"):
                 return found
-            found.append(self.binary(0, one=True))
+            found.append(self.expression(one=True))
             self.breaks()
             self.another(of="arguments")
 
@@ -255,7 +270,7 @@ class Expressions(Scanner):
         if self.takes("@("):
             return "many", begin, self._until_closed(begin)
         if self.takes("@{"):
-            return self._table(begin)
+            return self.table(begin)
         if char == "{":
             self.at += 1
             script = self.script(begin)
@@ -266,7 +281,7 @@ class Expressions(Scanner):
             return self.string()
         if NUMBER.match(self.text, self.at):
             number = self.number()
-            if not END_OF_NUMBER.match(self.text, self.at):
+            if not END_OF_NUMBER.match(self.text, self.at) and not self.sees(":"):
                 raise self.problem(f"{self.text[self.at]!r} cannot stand right behind a number")
             return number
         found = repr(self.text[self.at : self.at + 20].split()[0]) if self.text[self.at :].strip() else "the end"
@@ -287,7 +302,8 @@ class Expressions(Scanner):
             raise self.problem(f"'${name}:' is no variable, and PowerShell runs nothing of the script; {right}", begin)
         return "var", begin, re.sub("`(.)", r"\1", name) if found["braced"] else name
 
-    def _table(self, begin: int) -> Node:
+    def table(self, begin: int) -> Node:
+        """The entries of a hashtable, after its opening brace."""
         entries: list[Any] = []
         self.deeper()
         while True:
@@ -326,6 +342,26 @@ class Expressions(Scanner):
 
     def statements(self) -> list[Node]:
         raise NotImplementedError
+
+
+def has_calls(node: Any) -> bool:
+    """Whether a part of the tree contains a command or a method call."""
+    if isinstance(node, dict):
+        return any(map(has_calls, node.values()))
+    return isinstance(node, tuple | list) and (node[:1] in (("command",), ("call",)) or any(map(has_calls, node)))
+
+
+def as_target(value: Node) -> Node:
+    """An assignment target. A parameterized property becomes an index: `$x.Item(1)` is `$x[1]`."""
+    kind, at, *parts = value
+    if kind == "array":
+        return kind, at, [as_target(each) for each in parts[0]]
+    if kind != "call":
+        return value
+    of, name, given, static = parts
+    if static or name[0] != "const" or name[2].lower() != "item":
+        of = "member", at, of, name, static
+    return "index", at, of, given[0] if len(given) == 1 else ("array", at, given or [("const", at, None)])
 
 
 _LEVELS: tuple[str | Sequence[str] | frozenset[str], ...] = (LOGIC, BITWISE, COMPARISONS, "+-", "*/%", ("f",), ".")

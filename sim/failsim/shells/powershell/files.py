@@ -27,6 +27,7 @@ from failsim.shells.powershell.values import (
     each,
     text_of,
 )
+from failsim.shells.reasons import MISSING_FILE, Reason
 from failsim.shells.surroundings import WHETHER_THERE
 
 _CONTENT = "Path LiteralPath Value Encoding Stream Filter Include Exclude Credential"
@@ -89,7 +90,8 @@ def exists(shell: Shell, name: Any) -> Any:
     """Whether there is such a file or folder on this node; Unknown: nobody knows here."""
     path = text_of(name)
     found = shell.surroundings.has(path, shell.disks, shell.here)
-    return Unknown(f"depends on {path}, {WHETHER_THERE}") if found is None else found
+    why = Reason(f"depends on {path}, {WHETHER_THERE}", "put the file beside the script", MISSING_FILE)
+    return Unknown(why) if found is None else found
 
 
 def take(_: Shell, stage: Stage, item: Any) -> None:

@@ -11,9 +11,10 @@ Errors:   `SyntaxProblem`, with the offset.
 from __future__ import annotations
 
 import re
-from typing import Any, NoReturn
+from typing import Any
 
-from failsim.shells.powershell.expressions import Expressions
+from failsim.shells.powershell.declarations import Declarations, short_names
+from failsim.shells.powershell.expressions import as_target
 from failsim.shells.powershell.scanning import (
     ASSIGNS,
     DASH,
@@ -34,7 +35,9 @@ from failsim.shells.powershell.scanning import (
     WORD,
     Node,
     joined,
+    unsupported,
 )
+from failsim.shells.powershell.values import Unknown
 
 
 def version_of(text: str) -> int:
@@ -48,7 +51,7 @@ def read(text: str) -> Node:
     return Reader(text).whole()
 
 
-class Reader(Expressions):
+class Reader(Declarations):
     """Reads scripts, statements and commands."""
 
     def whole(self) -> Node:
@@ -65,89 +68,34 @@ class Reader(Expressions):
         """A script or what stands in a script block: parameters, and named blocks or statements."""
         self.deeper()
         self.skip(SEPARATORS)
+        outer, self.in_attributes = self.in_attributes, []
+        first: list[Node] = []
+        while self.word() == "using" and USING.match(self.text, self.at):
+            first.append(self.statement())
+            self.skip(SEPARATORS)
         params: list[Node] = []
         start = self.at
-        bound = False
-        while self.sees("["):
-            if not self.attribute():
-                break
-            bound = True
-            self.skip(SEPARATORS)
-        if self.word() == "param" and re.match(r"\s*\(", self.text[self.at + 5 :]):
+        said = self.attributes()
+        if self.word() == "param" and self.follows("(", 5):
             self.at += 5
             self.breaks()
             params = self.parameters()
         else:
-            self.at, bound = start, False
+            self.at, said, self.in_attributes = start, [], []
         self.skip(SEPARATORS)
         named: dict[str, list[Node]] = {}
-        while self.word() in ("begin", "process", "end", "dynamicparam") and re.match(
-            r"\w+(?:\s|<#.*?#>|#[^\n]*)*\{", self.text[self.at :], re.DOTALL
-        ):
-            name = self.word()
+        while (name := self.word()) in _BLOCKS and self.follows("{", len(name)):
             self.at += len(name)
             self.breaks()
             named[name] = self.block(name)
             self.skip(SEPARATORS)
         body = [] if named else self.statements()
+        if self.in_attributes:
+            first.append(unsupported(self.in_attributes[0][1], "attribute", self.in_attributes))
+        next((named[name] for name in _BLOCKS if name in named), body)[:0] = first
+        self.in_attributes = outer
         self.depth -= 1
-        return "script", begin, params, named, body, bound
-
-    def attribute(self) -> bool:
-        """An attribute such as `[CmdletBinding()]`; False where it is a type."""
-        found = re.compile(r"\[\s*[\w.]+\s*\(").match(self.text, self.at)
-        if found is None:
-            return False
-        self.at = found.end() - 1
-        self._bracketed()
-        self.breaks()
-        self.needs("]", "an attribute")
-        return True
-
-    def _bracketed(self) -> str:
-        """What stands between this parenthesis and its own, unread."""
-        start, depth = self.at, 0
-        while self.at < len(self.text):
-            char = self.text[self.at]
-            if char in SINGLE or char in DOUBLE:
-                self.string()
-                continue
-            if char == "#" and self.breaks():
-                continue
-            depth += (char in "({") - (char in ")}")
-            self.at += 1
-            if not depth:
-                return self.text[start : self.at]
-        raise self.problem("this parenthesis is never closed", start)
-
-    def parameters(self) -> list[Node]:
-        """`([string]$Name = 'x', $b)`: name, type, default, and what its attributes say."""
-        self.needs("(", "a list of parameters")
-        found: list[Node] = []
-        while True:
-            self.breaks()
-            if self.takes(")"):
-                return found
-            begin, kind, said = self.at, "", list[str]()
-            while self.sees("["):
-                start = self.at
-                if self.attribute():
-                    said.append(self.text[start : self.at])
-                else:
-                    kind = self.type_name()
-                self.breaks()
-            name = VARIABLE.match(self.text, self.at)
-            if name is None:
-                raise self.problem("a parameter begins with $ here; '$Name' would be one")
-            self.at = name.end()
-            self.breaks()
-            default = None
-            if self.takes("="):
-                self.breaks()
-                default = self.binary(5, one=True)
-                self.breaks()
-            found.append(("param", begin, name["braced"] or name["plain"], kind, default, said))
-            self.another(of="parameters")
+        return "script", begin, params, named, body, tuple(said)
 
     def block(self, of: str) -> list[Node]:
         """Statements in braces."""
@@ -178,19 +126,25 @@ class Reader(Expressions):
 
     def statement(self) -> Node:
         begin = self.at
+        if self.sees("["):
+            count = len(self.in_attributes)
+            self.attributes()
+            if self.word() not in ("class", "enum"):
+                self.at = begin
+                del self.in_attributes[count:]
         label = LABEL.match(self.text, self.at)
         if label is not None:
             self.at = label.end()
             self.breaks()
         word = self.word()
         ahead = self.text[self.at + len(word) : self.at + len(word) + 1]
-        if word in _STATEMENTS and (not ahead or ahead in " \t\r\n({;}#"):
+        if word in _STATEMENTS and (not ahead or ahead.isspace() or ahead in "({;}#,)&|"):
             reads = getattr(self, f"_{_STATEMENTS[word]}")
             self.at += len(word)
             found: Node = reads(begin, label[1].lower() if label else None, word)
             return found
         self.at = begin
-        return self.chain()
+        return (self.within == "configuration" and self.resource()) or self.chain()
 
     def _condition(self, of: str) -> Node:
         self.breaks()
@@ -249,9 +203,10 @@ class Reader(Expressions):
                         break
                     self.breaks()
                     part.append(self.chain())
+            end = self.at
             self.breaks()
             parts.append(part)
-            if closing == ";" and not self.takes(";") and not self.sees(")"):
+            if closing == ";" and not self.takes(";") and not self.sees(")") and "\n" not in self.text[end : self.at]:
                 raise self.problem("'for (...; ...; ...)' has semicolons between its parts")
         self.needs(")", word)
         self.breaks()
@@ -259,6 +214,12 @@ class Reader(Expressions):
 
     def _foreach(self, begin: int, label: str | None, word: str) -> Node:
         self.breaks()
+        while self.within == "workflow" and (flag := PARAMETER.match(self.text, self.at)):  # -Parallel, -ThrottleLimit
+            self.at = flag.end()
+            self.breaks()
+            if flag["name"].lower().startswith("t"):
+                self._one_argument()
+                self.breaks()
         self.needs("(", word)
         self.breaks()
         name = VARIABLE.match(self.text, self.at)
@@ -314,6 +275,11 @@ class Reader(Expressions):
         name = self.word()
         self.at += len(name)
         self.breaks()
+        if (flag := PARAMETER.match(self.text, self.at)) is not None:  # -SupportedCommand
+            self.at = flag.end()
+            self.breaks()
+            self.argument()
+            self.breaks()
         found = "sub", begin, self.block(word)
         return ("assign", begin, ("var", begin, name), "", found) if name else found
 
@@ -327,15 +293,21 @@ class Reader(Expressions):
         given = self.parameters() if self.sees("(") else []
         self.breaks()
         self.needs("{", word)
+        around, self.within = self.within, word
         kind, at, params, named, body, bound = self.script(self.at)
+        self.within = around
         if given and params:
             raise self.problem(f"the parameters of {name[0]} stand behind its name or in 'param(...)', not in both", at)
         if not self.takes("}"):
             raise self.problem(f"this {word} is never closed with '}}'", begin)
         if word == "filter" and body:
             named, body = {"process": body}, []
-        if word == "configuration":  # it only writes down what Start-DscConfiguration sets
-            params, named, body = [], {}, []
+        if word in ("configuration", "workflow"):
+            defaults = [parameter[4] for parameter in given + params if parameter[4] is not None]
+            inside = [*defaults, *body, *(each for statements in named.values() for each in statements)]
+            output = Unknown(f"depends on the {word} {name[0]}, which is not analyzed")
+            named, body = {}, [unsupported(begin, word, inside), ("const", begin, output)]
+            given, params, bound = [], [], ()
         return "function", begin, name[0], (kind, at, given + params, named, body, bound)
 
     def _try(self, begin: int, _: str | None, word: str) -> Node:
@@ -380,6 +352,10 @@ class Reader(Expressions):
         self.at += len(name)
         if not name and self.text[self.at : self.at + 1] in (*SINGLE, *DOUBLE):
             name = str(self.string()[2]).lower()
+        elif not name and self.text[self.at : self.at + 1] in ("$", "("):
+            start = self.at
+            self.unary()
+            name = self.text[start : self.at]  # matches no loop, so the script is reported as ending here
         return word, begin, name or None
 
     def _give(self, begin: int, _: str | None, word: str) -> Node:
@@ -390,23 +366,22 @@ class Reader(Expressions):
             value = self.chain()
         return word, begin, value
 
-    def _beyond(self, begin: int, _: str | None, word: str) -> NoReturn:
-        raise self.problem(f"'{word}' is not followed here; what it comes to can be written out", begin)
-
     def _define(self, begin: int, _: str | None, word: str) -> Node:
-        """A type: an enumeration is known already; where a class is used, that is said not to be followed."""
-        name = re.compile(r"[^{}]*(?=\{)").match(self.text, self.at)
-        if name is None:
-            raise self.problem(f"what belongs to this {word} stands in braces", begin)
-        self.at = name.end()
-        self._bracketed()
-        return "nothing", begin
+        return self.definition(begin, word)
 
     def _using(self, begin: int, _: str | None, __: str) -> Node:
-        end = re.compile(r"[^\r\n;]*").match(self.text, self.at)
-        assert end is not None
-        self.at = end.end()
-        return "nothing", begin
+        """`using module` is Import-Module; namespaces and assemblies run no code."""
+        self.blank()
+        kind = self.word()
+        self.at += len(kind)
+        self.blank()
+        name = self.argument()
+        if kind == "namespace" and name[0] == "const":
+            self.kinds = short_names(name[2]) | self.kinds
+        if kind != "module":
+            return "nothing", begin
+        command = "command", begin, "", ("const", begin, "Import-Module"), [("value", name[1], name)], self.at
+        return "pipeline", begin, [command]
 
     # --- pipelines
 
@@ -471,17 +446,22 @@ class Reader(Expressions):
         self.blank()
         assigned = ASSIGNS.match(self.text, self.at)
         if assigned is None:
-            redirected = REDIRECTION.match(self.text, self.at)
-            if redirected and self.text[self.at] in "12>*":
+            start = back
+            while REDIRECTION.match(self.text, self.at) and not self.sees("<"):
                 self._redirection()
-            else:
-                self.at = back
+                back = self.at
+                self.blank()
+            self.at = back
+            if re.search("[3-6*]>&1", self.text[start:back]):  # only a command can merge these streams
+                block = "block", begin, ("script", begin, [], {}, [value], ()), self.text[begin:start]
+                return "command", begin, ".", block, [], back
             return value
+        value = as_target(value)
         if not _holds(value):
             raise self.problem("nothing can be assigned to this", begin)
         self.at = assigned.end()
         self.breaks()
-        return "assign", begin, value, assigned[0][:-1], self.statement()
+        return "assign", begin, value, re.sub(f"[{DASH}]", "-", assigned[0][:-1]), self.statement()
 
     def _is_expression(self) -> bool:
         char = self.text[self.at : self.at + 1]
@@ -644,6 +624,8 @@ def _holds(value: Node) -> bool:
     return kind in ("var", "index", "member") or (kind in ("cast", "paren") and _holds(parts[-1]))
 
 
+USING = re.compile(r"using\s+(?:namespace|module|assembly)\s", re.IGNORECASE)
+_BLOCKS = ("begin", "process", "end", "dynamicparam", "clean")
 _SIGNED = "-+$(0123456789.'\" ![@{,"
 """With what a value behind a sign begins."""
 _STATEMENTS = {
@@ -664,13 +646,13 @@ _STATEMENTS = {
     "throw": "give",
     "class": "define",
     "enum": "define",
-    "workflow": "beyond",
+    "workflow": "function",
     "configuration": "function",
     "using": "using",
     "data": "data",
 }
 _CLOSED = (
     *("if", "while", "do", "for", "foreach", "switch", "function", "try", "trap"),
-    *("break", "continue", "background"),
+    *("break", "continue", "background", "nothing", "unsupported"),
 )
 """Statements whose end is plain: another may follow on the same line."""

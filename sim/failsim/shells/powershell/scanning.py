@@ -17,7 +17,7 @@ Node = tuple[Any, ...]
 """A kind, the offset at which it begins, and its parts."""
 
 SINGLE, DOUBLE, DASH = "'‘’‚‛", '"“”„', "-–—―"
-_BLANKS = r"`?[ \t\f\v\u00a0\u0085]|`\r?\n|<#.*?#>"
+_BLANKS = r"`?[^\S\r\n]|`\r?\n|<#.*?#>"
 BLANK = re.compile(rf"(?:{_BLANKS})+", re.DOTALL)
 BREAKS = re.compile(rf"(?:{_BLANKS}|[\r\n]|#[^\r\n]*)+", re.DOTALL)
 SEPARATORS = re.compile(rf"(?:{_BLANKS}|[\r\n;]|#[^\r\n]*)+", re.DOTALL)
@@ -34,7 +34,7 @@ PARAMETER = re.compile(
     rf"[{DASH}](?P<name>[A-Za-z_?][^\s:.;|&(){{}},\[{SINGLE}{DOUBLE}]*+)(?![{SINGLE}{DOUBLE}])(?P<colon>:)?"
 )
 OPERATOR = re.compile(rf"[{DASH}](?P<name>[A-Za-z]+)")
-ASSIGNS = re.compile(r"\?\?=|[-+*/%]?=")
+ASSIGNS = re.compile(rf"\?\?=|[{DASH}+*/%]?=")
 END_OF_WORD = re.compile(r"[\s;|&(){},]|\Z")
 GOES_ON = re.compile(rf"{END_OF_WORD.pattern}|[.\[=]|::")
 """Behind a variable among the arguments: it is one of its own, and not the beginning of a longer word."""
@@ -60,7 +60,7 @@ DEEPEST = 80
 """So deep may brackets and blocks stand in each other."""
 
 
-_ENUM = re.compile(r"^[ \t]*enum\s+(\w+)\s*(?::\s*\w+\s*)?\{([^{}]*)\}", re.IGNORECASE | re.MULTILINE)
+_ENUM = re.compile(r"(?:^|[];}])[ \t]*enum\s+(\w+)\s*(?::\s*\w+\s*)?\{([^{}]*)(?=\})", re.IGNORECASE | re.MULTILINE)
 
 
 def defined(text: str) -> Iterator[tuple[str, str]]:
@@ -80,6 +80,8 @@ class Scanner:
         self.newer: tuple[str, int] | None = None
         self.to_file: Node | None = None
         self.kinds = dict(defined(text))
+        self.in_attributes: list[Node] = []
+        self.within = ""  # the keyword of the enclosing function, workflow or configuration
 
     def problem(self, problem: str, offset: int | None = None) -> SyntaxProblem:
         return SyntaxProblem(problem, self.at if offset is None else offset)
@@ -110,6 +112,11 @@ class Scanner:
         if not self.takes(text):
             found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the text"
             raise self.problem(f"{of} needs {text!r} here, and there is {found}")
+
+    def follows(self, text: str, length: int) -> bool:
+        """Whether `text` comes after the next `length` characters and any white space or comments."""
+        gap = BREAKS.match(self.text, self.at + length)
+        return self.text.startswith(text, gap.end() if gap else self.at + length)
 
     def word(self) -> str:
         """The name that begins here, in small letters, without taking it."""
@@ -227,6 +234,11 @@ class Scanner:
     def primary(self) -> Node:
         """A value, which `$( )` and variables within a text need: see `expressions`."""
         raise NotImplementedError
+
+
+def unsupported(begin: int, what: str, statements: list[Node]) -> Node:
+    """Valid code that is never executed. It stays in the tree so that its commands are accounted for."""
+    return "nothing", begin  # FALLBACK
 
 
 def joined(begin: int, parts: Sequence[Any]) -> Node:
