@@ -15,7 +15,7 @@ from failsim.cluster.profile import GENERATIONS
 from failsim.history import events
 from failsim.report import fidelity, profile
 from failsim.scenario import cluster_exe, harmless_cmdlets, reg_exe, schema, side_effects
-from failsim.scenario.cmdlets import PLAIN, PLAIN_ALIASES
+from failsim.scenario.cmdlets import FOLLOWED, PLAIN_ALIASES
 from failsim.scenario.not_here import INSTEAD
 from failsim.scenario.times import PATTERN
 
@@ -127,7 +127,7 @@ def _escaped(text: str) -> str:
 
 def typed() -> str:
     """Every command that `do:` takes, from the tables that its readers use."""
-    aliases = {name: [alias for alias, meant in PLAIN_ALIASES.items() if meant == name] for name in PLAIN}
+    aliases = {name: [alias for alias, meant in PLAIN_ALIASES.items() if meant == name] for name in FOLLOWED}
     lines = [
         "# Commands in a scenario",
         "",
@@ -172,8 +172,8 @@ def typed() -> str:
         "| cmdlet | parameters | also |",
         "| --- | --- | --- |",
     ]
-    for name, known in PLAIN.items():
-        parameters = _listed(f"-{each}" for each in (*known.values, *known.switches))
+    for name, known in FOLLOWED.items():
+        parameters = _listed(f"-{each}" for each in known.modelled)
         lines.append(f"| `{name}` | {parameters} | {_listed(aliases[name])} |")
     lines += ["", "## What else is often pasted", "", "| typed elsewhere | here |", "| --- | --- |"]
     for instead in dict.fromkeys(INSTEAD.values()):

@@ -9,7 +9,7 @@ import failsim
 import pytest
 from failsim.history import events
 from failsim.scenario import cluster_exe, powershell, reg_exe
-from failsim.scenario.cmdlets import PLAIN
+from failsim.scenario.cmdlets import FOLLOWED
 from failsim.scenario.cmdlets import PLAIN_ALIASES as ALIASES
 from failsim.shells.line import shell_for
 
@@ -94,7 +94,7 @@ def test_every_documented_word_is_in_the_table() -> None:
     missing += [
         f"reg {verb}" for verb in reg_exe.UNMODELLED if not any(line.startswith(f"reg {verb} ") for line in lines)
     ]
-    for cmdlet in (*PLAIN, *powershell.UNMODELLED_CMDLETS):
+    for cmdlet in (*FOLLOWED, *powershell.UNMODELLED_CMDLETS):
         if not any(re.search(rf"(^|\| ){cmdlet.lower()}( |$)", line) for line in lines):
             missing.append(cmdlet)
     for cmdlet, parameters in powershell.UNMODELLED.items():

@@ -46,7 +46,7 @@ from failsim.scenario.command import (
     ResourceVerb,
     SetParameters,
 )
-from failsim.scenario.words import CommandError, Names, Word, find, hint, named, number, show
+from failsim.scenario.words import Code, CommandError, Names, Word, find, hint, named, number, show
 
 
 class Takes(Enum):
@@ -185,6 +185,7 @@ def parse(words: Sequence[Word], names: Names) -> Request:
         raise CommandError(
             f"{show('cluster ' + rest[0].text)} is documented and not modelled; resource, group and node are",
             rest[0].offset,
+            Code.NOT_MODELLED,
         )
     kind = OBJECTS[rest.pop(0).text.lower()]
     name = rest.pop(0) if rest and not (rest[0].bare and rest[0].text.startswith("/")) else None
@@ -231,7 +232,9 @@ def _switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Word]]:
             unmodelled = _documented(typed, UNMODELLED[kind])
             if unmodelled is not None:
                 reason = UNMODELLED[kind][unmodelled]
-                raise CommandError(f"{show(typed)} is documented and not modelled: {reason}", word.offset)
+                raise CommandError(
+                    f"{show(typed)} is documented and not modelled: {reason}", word.offset, Code.NOT_MODELLED
+                )
             plain = [_plain(each) for each in known]
             owner = "cluster" if kind == "cluster" else f"cluster {kind}"
             raise CommandError(f"'{owner}' has no switch {show(typed)}{hint(typed, plain)}", word.offset)
@@ -397,8 +400,8 @@ def _resource(
     if switch.name in ("/properties", "/privproperties"):
         return _properties(name, switch, arguments, names)
     if name is None:
-        if switch.name == "/status":
-            return OnResource(ResourceVerb.STATUS, None)
+        if switch.name in ("/status", "/checkpoints", "/cryptocheckpoints"):
+            return OnResource(LISTS[switch.name], None)
         raise CommandError(f"which resource{hint('', names.resources)}")
     resource = named(name, names.resources, "resource")
     if switch.value is not None:

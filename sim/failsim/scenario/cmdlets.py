@@ -1,18 +1,25 @@
 """The cmdlets that are known, with their parameters and aliases: one table for plain lines and for scripts.
 
-Sources: fact 35 (checkpoints), 116 (registry provider), 123-124 (clusters); the pages of each; about_Aliases of Windows
-         PowerShell 5.1.
+Sources: fact 35 (checkpoints), 116 (registry provider), 123-124 (clusters); the pages of each (FailoverClusters:
+         Windows Server 2022); about_Aliases of Windows PowerShell 5.1.
 """
 
 from __future__ import annotations
 
+import re
+from functools import cached_property
+
 import msgspec
 
 
-class Cmdlet(msgspec.Struct, frozen=True):
-    """A cmdlet: parameters that take a value, switches, and which parameters positions mean, in order.
+class Cmdlet(msgspec.Struct, frozen=True, dict=True):
+    """A cmdlet. Any given parameter that is not among `values` or `switches` makes its effect unknown.
 
-    `piped`: the parameter that takes what comes through the pipe.
+    `values`, `switches`: the parameters that are modelled or certainly irrelevant. `positions`: in order.
+    `piped`: the parameter that takes pipeline input.
+    `others`: all remaining documented parameters, so that any further name is a binding error; None: not recorded.
+    `strings`: the parameters that reject a list. `aliases`: pairs of alias and parameter.
+    `shell_only`: the parameters that only the interpreter models. `confirms`: it accepts -Confirm and -WhatIf.
     """
 
     name: str
@@ -20,122 +27,199 @@ class Cmdlet(msgspec.Struct, frozen=True):
     switches: tuple[str, ...] = ()
     positions: tuple[str, ...] = ()
     piped: str = ""
+    others: tuple[str, ...] | None = None
+    strings: tuple[str, ...] = ()
+    aliases: tuple[tuple[str, str], ...] = ()
+    shell_only: tuple[str, ...] = ()
+    confirms: bool = True
+
+    @cached_property
+    def modelled(self) -> tuple[str, ...]:
+        """The parameters that are modelled or certainly irrelevant."""
+        return (*self.values, *self.switches)
+
+    @cached_property
+    def spellings(self) -> dict[str, str]:
+        """The cmdlet's own parameters, by name and alias in lowercase."""
+        names = ((name, name) for name in (*self.modelled, *(self.others or ())))
+        return {spelling.lower(): name for spelling, name in (*self.aliases, *names)}
 
 
-def cmdlet(name: str, values: str = "", switches: str = "", positions: str = "", piped: str = "") -> Cmdlet:
-    """A cmdlet from names between blanks."""
-    return Cmdlet(name, tuple(values.split()), tuple(switches.split()), tuple(positions.split()), piped)
+_PARAMETER = re.compile(r"(?P<shell>\+)?(?P<string>\[string\])?(?P<name>\w+)(?P<aliases>[|\w]*)")
 
 
-_TABLE: tuple[tuple[str, ...], ...] = (
-    ("Start-ClusterResource", "Name Cluster Wait", "", "Name"),
-    ("Stop-ClusterResource", "Name Cluster Wait", "IgnoreLocked", "Name"),
-    ("Get-ClusterResource", "Name Cluster", "", "Name"),
-    ("Test-ClusterResourceFailure", "Name Cluster", "", "Name"),
-    ("Move-ClusterResource", "Name Cluster Group", "", "Name Group"),
-    ("Add-ClusterResource", "Name Cluster ResourceType Type Group", "SeparateMonitor", "Name Group ResourceType"),
-    ("Remove-ClusterResource", "Name Cluster Confirm", "Force", "Name"),
-    ("Start-ClusterGroup", "Name Cluster Wait", "", "Name"),
-    ("Stop-ClusterGroup", "Name Cluster Wait", "IgnoreLocked", "Name"),
-    ("Move-ClusterGroup", "Name Cluster Node Wait", "IgnoreLocked", "Name Node"),
-    ("Get-ClusterGroup", "Name Cluster", "", "Name"),
-    ("Add-ClusterGroup", "Name Cluster", "", "Name"),
-    ("Remove-ClusterGroup", "Name Cluster Confirm", "Force", "Name"),
-    ("Add-ClusterCheckpoint", "ResourceName RegistryCheckpoint Cluster", "", "ResourceName"),
-    (
+def cmdlet(
+    name: str, values: str = "", switches: str = "", positions: str = "", piped: str = "", others: str | None = None
+) -> Cmdlet:
+    """A cmdlet from space-separated parameter names.
+
+    `[string]Name` rejects a list, `Name|Alias` has an alias, and `+Name` is modelled only by the interpreter.
+    A row with `others` is complete, so it accepts -Confirm and -WhatIf only if its switches include `Confirm`.
+    """
+
+    def names(text: str) -> tuple[str, ...]:
+        return tuple(each["name"] for each in _PARAMETER.finditer(text) if each["name"] != "Confirm")
+
+    found = list(_PARAMETER.finditer(f"{values} {switches} {others or ''}"))
+    return Cmdlet(
+        name,
+        names(values),
+        names(switches),
+        names(positions),
+        piped,
+        others=None if others is None else names(others),
+        strings=tuple(each["name"] for each in found if each["string"]),
+        aliases=tuple((alias, each["name"]) for each in found for alias in each["aliases"].split("|")[1:]),
+        shell_only=tuple(each["name"] for each in found if each["shell"]),
+        confirms=others is None or any(each["name"] == "Confirm" for each in found),
+    )
+
+
+def of_cluster(name: str, values: str, switches: str = "", positions: str = "", others: str = "") -> Cmdlet:
+    """A cmdlet of the FailoverClusters module, with the parameters that they share."""
+    values += " [string]Cluster" + ("" if "InputObject" in values else " +InputObject")
+    return cmdlet(name, values, switches, positions, others=others)
+
+
+_NAME = "[string]Name"
+_RESOURCE = "[string]ResourceName"
+_OWNED = "[string]Resource|Res [string]Group"
+_DEPENDENCY = "[string]Resource [string]Provider"
+
+# -IgnoreLocked is irrelevant: nothing is locked here. -SeparateMonitor and -Force (no prompt) are, too.
+_CLUSTER = (
+    of_cluster("Start-ClusterResource", f"{_NAME} Wait", "IgnoreLocked", "Name", "ChooseBestNode"),
+    of_cluster("Stop-ClusterResource", f"{_NAME} Wait", "IgnoreLocked", "Name"),
+    of_cluster("Get-ClusterResource", "Name", "", "Name", "VMId"),
+    of_cluster("Test-ClusterResourceFailure", _NAME, "", "Name"),
+    of_cluster("Move-ClusterResource", f"{_NAME} [string]Group", "", "Name Group"),
+    of_cluster(
+        "Add-ClusterResource",
+        f"{_NAME} ResourceType|ResType Type [string]Group",
+        "SeparateMonitor",
+        "Name Group ResourceType",
+    ),
+    of_cluster("Remove-ClusterResource", "Name", "Force Confirm", "Name"),
+    of_cluster("Start-ClusterGroup", f"{_NAME} Wait", "IgnoreLocked", "Name", "ChooseBestNode"),
+    of_cluster("Stop-ClusterGroup", f"{_NAME} Wait", "IgnoreLocked", "Name"),
+    of_cluster("Move-ClusterGroup", f"{_NAME} [string]Node Wait", "IgnoreLocked", "Name Node"),
+    of_cluster("Get-ClusterGroup", "Name", "", "Name", "VMId"),
+    of_cluster("Add-ClusterGroup", "Name", "", "Name GroupType", "GroupType"),
+    of_cluster("Remove-ClusterGroup", "Name", "Force Confirm", "Name", "RemoveResources VMId"),
+    of_cluster(
+        "Add-ClusterCheckpoint",
+        f"{_RESOURCE} [string]RegistryCheckpoint",
+        "",
+        "ResourceName",
+        "CryptoCheckpointName CryptoCheckpointType CryptoCheckpointKey",
+    ),
+    of_cluster(
         "Get-ClusterCheckpoint",
-        "ResourceName CheckpointName Cluster",
+        "ResourceName [string]CheckpointName",
         "RegistryCheckpoint CryptoCheckpoint",
         "ResourceName",
     ),
-    (
+    of_cluster(
         "Remove-ClusterCheckpoint",
-        "ResourceName CheckpointName Cluster Confirm",
-        "RegistryCheckpoint Force",
+        f"{_RESOURCE} [string]CheckpointName",
+        "RegistryCheckpoint Force Confirm",
         "ResourceName",
+        "CryptoCheckpoint",
     ),
-    ("Get-ClusterOwnerNode", "Resource Group Cluster"),
-    ("Set-ClusterOwnerNode", "Resource Group Owners Cluster", "", "Owners"),
-    ("Add-ClusterResourceDependency", "Resource Provider Cluster", "", "Resource Provider"),
-    ("Remove-ClusterResourceDependency", "Resource Provider Cluster", "", "Resource Provider"),
-    ("Get-ClusterResourceDependency", "Resource Cluster", "", "Resource"),
-    ("Set-ClusterResourceDependency", "Resource Dependency Cluster", "", "Resource Dependency"),
-    ("Suspend-ClusterNode", "Name Cluster TargetNode", "Drain ForceDrain Wait", "Name TargetNode"),
-    ("Resume-ClusterNode", "Name Cluster Failback", "", "Name"),
-    ("Start-ClusterNode", "Name Cluster Wait", "ClearQuarantine CQ", "Name"),
-    ("Stop-ClusterNode", "Name Cluster Wait", "", "Name"),
-    ("Get-ClusterNode", "Name Cluster", "", "Name"),
-    ("Get-ClusterQuorum", "Cluster", "", "Cluster"),
-    (
+    of_cluster("Get-ClusterOwnerNode", _OWNED, others="ResourceType|ResType"),
+    of_cluster("Set-ClusterOwnerNode", f"{_OWNED} Owners", "", "Owners"),
+    of_cluster("Add-ClusterResourceDependency", _DEPENDENCY, "", "Resource Provider"),
+    of_cluster("Remove-ClusterResourceDependency", _DEPENDENCY, "+Confirm", "Resource Provider"),
+    of_cluster("Get-ClusterResourceDependency", "Resource", "", "Resource", "Guid"),
+    of_cluster("Set-ClusterResourceDependency", "[string]Resource [string]Dependency", "", "Resource Dependency"),
+    of_cluster("Suspend-ClusterNode", "Name [string]TargetNode", "Drain ForceDrain Wait +Confirm", "Name TargetNode"),
+    of_cluster("Resume-ClusterNode", "Name Failback", "", "Name Failback"),
+    of_cluster(
+        "Start-ClusterNode",
+        "Name Wait",
+        "ClearQuarantine CQ",
+        "Name",
+        "ForceQuorum FixQuorum FQ PreventQuorum|PQ IgnorePersistentState|IPS",
+    ),
+    of_cluster("Stop-ClusterNode", "Name Wait", "+Confirm", "Name"),
+    of_cluster("Get-ClusterNode", "Name", "", "Name"),
+    of_cluster("Get-ClusterQuorum", "", "", "Cluster"),
+    of_cluster(
         "Set-ClusterQuorum",
-        "DiskOnly NodeAndDiskMajority NodeAndFileShareMajority DiskWitness FileShareWitness Cluster",
+        "DiskOnly NodeAndDiskMajority NodeAndFileShareMajority DiskWitness FileShareWitness",
         "NodeMajority NoWitness",
+        others="CloudWitness AccountName Endpoint AccessKey",
     ),
-    ("Remove-ClusterNode", "Name Cluster Wait Confirm", "Force", "Name"),
-    ("Set-ClusterParameter", "InputObject Name Value Cluster +Multiple", "Create Delete", "Name Value"),
-    ("Get-ClusterParameter", "InputObject Name Cluster", "", "Name"),
-    ("Start-Service", "Name", "PassThru", "Name"),
-    ("Stop-Service", "Name", "Force PassThru NoWait", "Name"),
-    ("Restart-Service", "Name", "Force PassThru", "Name"),
-    ("Get-EventLog", "LogName ComputerName Newest", "", "LogName"),
-    ("Sort-Object", "Property", "", "Property"),
-    (
-        "Set-ItemProperty",
-        "Path LiteralPath Name Value Type +InputObject",
-        "Force +PassThru",
-        "Path Name Value",
+    of_cluster(
+        "Remove-ClusterNode", "Name Wait", "Force IgnoreStorageConnectivityLoss Confirm", "Name", "CleanupDisks"
     ),
-    ("New-ItemProperty", "Path LiteralPath Name Value PropertyType Type", "Force", "Path Name"),
-    ("Remove-ItemProperty", "Path LiteralPath Name Confirm", "Force", "Path Name"),
-    ("Get-ItemProperty", "Path LiteralPath Name", "", "Path Name"),
-    ("Get-ItemPropertyValue", "Path LiteralPath Name", "", "Path Name"),
-    ("Clear-ItemProperty", "Path LiteralPath Name Confirm", "Force +PassThru", "Path Name"),
-    ("Rename-ItemProperty", "Path LiteralPath Name NewName", "Force +PassThru", "Path Name NewName"),
-    ("Copy-ItemProperty", "Path LiteralPath Name Destination", "Force +PassThru", "Path Destination Name"),
-    ("Move-ItemProperty", "Path LiteralPath Name Destination", "Force +PassThru", "Path Destination Name"),
-    ("Clear-Item", "Path LiteralPath Confirm", "Force", "Path"),
-    ("New-Item", "Path LiteralPath Name Value ItemType", "Force", "Path"),
-    ("Remove-Item", "Path LiteralPath Confirm", "Recurse Force", "Path"),
-    (
+    of_cluster("Set-ClusterParameter", f"InputObject {_NAME} Value +Multiple", "Create Delete", "Name Value"),
+    of_cluster("Get-ClusterParameter", "InputObject Name", "", "Name"),
+)
+
+SERVICE = "Name|ServiceName +DisplayName +Include +Exclude +InputObject"
+"""The parameters that select services."""
+
+_OTHER = (
+    cmdlet("Start-Service", SERVICE, "PassThru +Confirm", "Name", others=""),
+    cmdlet("Stop-Service", SERVICE, "Force PassThru NoWait +Confirm", "Name", others=""),
+    cmdlet("Restart-Service", SERVICE, "Force PassThru +Confirm", "Name", others=""),
+    cmdlet("Get-EventLog", "LogName ComputerName Newest", "", "LogName"),
+    cmdlet("Sort-Object", "Property", "", "Property"),
+)
+
+
+def _of_items(name: str, values: str, switches: str, positions: str, others: str = "") -> Cmdlet:
+    """A cmdlet for items and their properties. The shared parameters are not modelled unless `values` has them."""
+    shared = " ".join(each for each in ("Filter", "Include", "Exclude", "Credential") if each not in values)
+    piped = "InputObject" if "InputObject" in values else ""
+    return cmdlet(name, values, switches, positions, piped, f"{others} {shared} UseTransaction")
+
+
+_PATH = "Path LiteralPath|PSPath|LP"
+_ONE_PATH = "[string]Path [string]LiteralPath|PSPath|LP"
+_PROPERTY = "[string]Name|PSProperty"
+_CHANGES = "Force +PassThru +Confirm"
+
+_REGISTRY = (
+    _of_items("Set-ItemProperty", f"{_PATH} {_PROPERTY} Value Type +InputObject", _CHANGES, "Path Name Value"),
+    _of_items("New-ItemProperty", f"{_PATH} {_PROPERTY} Value PropertyType|Type", "Force +Confirm", "Path Name"),
+    _of_items("Remove-ItemProperty", f"{_PATH} Name|PSProperty", "Force Confirm", "Path Name"),
+    _of_items("Get-ItemProperty", f"{_PATH} Name|PSProperty", "", "Path Name"),
+    _of_items("Get-ItemPropertyValue", f"{_PATH} Name|PSProperty", "", "Path Name"),
+    _of_items("Clear-ItemProperty", f"{_PATH} {_NAME}", "Force +PassThru Confirm", "Path Name"),
+    _of_items("Rename-ItemProperty", f"{_ONE_PATH} {_PROPERTY} [string]NewName", _CHANGES, "Path Name NewName"),
+    _of_items("Copy-ItemProperty", f"{_PATH} {_PROPERTY} [string]Destination", _CHANGES, "Path Destination Name"),
+    _of_items("Move-ItemProperty", f"{_PATH} Name|PSProperty [string]Destination", _CHANGES, "Path Destination Name"),
+    _of_items("Clear-Item", _PATH, "Force Confirm", "Path", "Stream"),
+    cmdlet(
+        "New-Item",
+        f"Path {_NAME} Value|Target ItemType|Type",
+        "Force +Confirm",
+        "Path",
+        others="Credential UseTransaction",
+    ),
+    _of_items("Remove-Item", _PATH, "Recurse Force Confirm", "Path", "Stream"),
+    _of_items(
         "Copy-Item",
-        "Path LiteralPath Destination +ToSession +FromSession",
-        "Recurse Force +PassThru +Container",
+        f"{_PATH} [string]Destination +ToSession +FromSession",
+        f"Recurse +Container {_CHANGES}",
         "Path Destination",
     ),
-    ("Move-Item", "Path LiteralPath Destination", "Force +PassThru", "Path Destination"),
-    ("Rename-Item", "Path LiteralPath NewName", "Force +PassThru", "Path NewName"),
-    ("Get-Item", "Path LiteralPath +Stream", "+Force", "Path"),
-    ("Get-ChildItem", "Path LiteralPath +Depth +Attributes", "Recurse +Force +Name +Directory +File", "Path +Filter"),
+    _of_items("Move-Item", f"{_PATH} [string]Destination", _CHANGES, "Path Destination"),
+    _of_items("Rename-Item", f"{_ONE_PATH} [string]NewName", _CHANGES, "Path NewName"),
+    _of_items("Get-Item", _PATH, "+Force", "Path", "Stream"),
+    _of_items(
+        "Get-ChildItem",
+        f"{_PATH} +Filter +Include",
+        "Recurse|s +Force +Name",
+        "Path Filter",
+        "Depth Attributes Directory|ad File|af Hidden|ah|h ReadOnly|ar System|as FollowSymlink",
+    ),
 )
-"""Name, parameters with a value, switches, positions; those behind a `+` only a shell follows."""
 
-_ITEMS = "Filter Include Exclude Credential"
-"""What every cmdlet for items takes besides."""
-
-SURE = "Confirm"
-"""Whoever types a command answers its questions with yes."""
-
-
-def _plain(words: str) -> str:
-    return " ".join(word for word in words.split() if not word.startswith("+"))
-
-
-def _whole(words: str) -> str:
-    return " ".join(dict.fromkeys(word.lstrip("+") for word in words.split() if word != SURE))
-
-
-def _followed(name: str, values: str, switches: str = "", positions: str = "") -> Cmdlet:
-    """A cmdlet as a shell takes it."""
-    values += f" {_ITEMS if 'Item' in name else 'InputObject'}"
-    piped = "InputObject" if name == "Set-ItemProperty" else ""
-    return cmdlet(name, _whole(values), _whole(switches), _whole(positions), piped)
-
-
-PLAIN = {name: cmdlet(name, *map(_plain, rest)) for name, *rest in _TABLE}
-"""What a line of its own asks for."""
-
-FOLLOWED = {name: _followed(name, *rest) for name, *rest in _TABLE}
-"""The same with all that a shell follows."""
+FOLLOWED = {each.name: each for each in (*_CLUSTER, *_OTHER, *_REGISTRY)}
+"""The cmdlets that a plain line may use. The interpreter binds them by the same entries."""
 
 ALIASES = {
     "%": "ForEach-Object", "foreach": "ForEach-Object", "?": "Where-Object", "where": "Where-Object",
@@ -162,4 +246,4 @@ ALIASES = {
 }  # fmt: skip
 """The aliases of Windows PowerShell 5.1 for what is known here. `sc` is Set-Content there, not the program."""
 
-PLAIN_ALIASES = {alias: name for alias, name in ALIASES.items() if name in PLAIN}
+PLAIN_ALIASES = {alias: name for alias, name in ALIASES.items() if name in FOLLOWED}

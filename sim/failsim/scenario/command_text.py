@@ -11,7 +11,7 @@ import re
 from collections.abc import Sequence
 
 from failsim.scenario import cluster_exe, net_exe, powershell, reg_exe, regedit_exe, sc_exe
-from failsim.scenario.cmdlets import PLAIN, PLAIN_ALIASES
+from failsim.scenario.cmdlets import FOLLOWED, PLAIN_ALIASES
 from failsim.scenario.command import Command, Request, Shell
 from failsim.scenario.not_here import INSTEAD
 from failsim.scenario.words import (
@@ -68,9 +68,9 @@ def parse_command(text: str, names: Names, files: Files, view: int = 64, *, answ
     if first.text.startswith("$"):
         raise MoreError(f"{show(first.text)} is a variable; write what it holds where it is used")
     if not first.text.startswith("("):
-        known = (*PLAIN, *powershell.UNMODELLED_CMDLETS, *PLAIN_ALIASES)
+        known = (*FOLLOWED, *powershell.UNMODELLED_CMDLETS, *PLAIN_ALIASES)
         if find(first.text.rstrip(";"), known) is None:
-            nearest = _instead(tool, [*PROGRAMS, *PLAIN])
+            nearest = _instead(tool, [*PROGRAMS, *FOLLOWED])
             raise MoreError(f"unknown command {show(first.text)}{nearest}")
     return Command(
         text, Shell.POWERSHELL, _with_nodes(text, powershell.parse(text, names, view, answered=answered), names)

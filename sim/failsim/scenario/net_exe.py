@@ -9,7 +9,7 @@ import re
 from collections.abc import Sequence
 
 from failsim.scenario.command import NodeVerb, Nothing, OnNode, OnService, Request, ServiceVerb
-from failsim.scenario.words import CommandError, Names, Word, find, hint, show
+from failsim.scenario.words import Code, CommandError, Names, Word, find, hint, show
 
 CLUSTER_SERVICE = ("clussvc", "cluster service")
 SURE = ("/y", "/yes")
@@ -39,10 +39,11 @@ def parse(words: Sequence[Word], names: Names) -> Request:
     if not named:
         raise CommandError("net start and net stop need a service; 'net stop clussvc'")
     if len(named) > 1:
-        wrong = "is one word too many; quote what has blanks"
+        wrong, code = "is one word too many; quote what has blanks", Code.INVALID
         if named[0].text.lower() in CLUSTER_SERVICE and named[1].text[1:].lower() in SWITCHES:
             wrong = "is documented and not modelled; 'fault: quorum-write-error' lets saves fail"
-        raise CommandError(f"{show(named[1].text)} {wrong}", named[1].offset)
+            code = Code.NOT_MODELLED
+        raise CommandError(f"{show(named[1].text)} {wrong}", named[1].offset, code)
     return on_service(verb, named[0], names)
 
 
@@ -58,7 +59,8 @@ def on_service(verb: ServiceVerb, service: Word, names: Names) -> Request:
     )
     if found is None:
         known = (CLUSTER_SERVICE[0], *names.services)
-        raise CommandError(f"unknown service {show(service.text)}{hint(service.text, known)}", service.offset)
+        problem = f"unknown service {show(service.text)}{hint(service.text, known)}"
+        raise CommandError(problem, service.offset, Code.UNCLUSTERED_SERVICE)
     return OnService(names.services[found], verb)
 
 

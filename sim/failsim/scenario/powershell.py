@@ -12,7 +12,7 @@ Sources: fact 35 (checkpoints), 116 (registry provider), 123-124 (clusters; `-Wa
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from failsim.cluster.database import PRIVATE
@@ -36,8 +36,9 @@ from failsim.cluster.setup import (
 from failsim.cluster.votes import Model
 from failsim.registry import Value
 from failsim.registry.values import Type
+from failsim.scenario.binding import Argument, bind
 from failsim.scenario.cluster_exe import new_name, property_value, resource_type
-from failsim.scenario.cmdlets import FOLLOWED, PLAIN, PLAIN_ALIASES, Cmdlet
+from failsim.scenario.cmdlets import FOLLOWED, PLAIN_ALIASES
 from failsim.scenario.command import (
     FOREVER,
     AddCheckpoints,
@@ -71,7 +72,21 @@ from failsim.scenario.command import (
     Target,
 )
 from failsim.scenario.net_exe import on_service
-from failsim.scenario.words import CommandError, MoreError, Names, Word, find, hint, named, number, show, target
+from failsim.scenario.words import (
+    Code,
+    CommandError,
+    MoreError,
+    Names,
+    Word,
+    find,
+    has_wildcards,
+    hint,
+    named,
+    number,
+    show,
+    target,
+)
+from msgspec import Struct
 from msgspec.structs import replace
 
 SECOND = 1_000_000
@@ -133,6 +148,7 @@ TYPES = {
     "DWord": Type.DWORD,
     "MultiString": Type.MULTI_SZ,
     "QWord": Type.QWORD,
+    "None": Type.NONE,
 }
 """The registry provider's names of types (about_Registry_Provider)."""
 
@@ -150,9 +166,8 @@ MODELS: dict[str, Model] = {
 SHOWN_OTHERWISE = ("out-null", "out-host", "format-list", "fl")
 """Ends of a pipe that only change what the shell shows of it."""
 
-COMMON_SWITCHES = ("Verbose", "vb", "Debug", "db")
-COMMON_VALUES = ("ErrorAction", "ea", "WarningAction", "wa")
-"""What every cmdlet takes, and what changes nothing but what the shell says (about_CommonParameters)."""
+_ONLY_SHOWN = ("Verbose", "Debug", "ErrorAction", "WarningAction", "Confirm")
+"""Common parameters that do not change what one command does. Whoever types it answers a prompt with yes."""
 
 NODE_PROPERTIES = ("Name", "ID", "State", "NodeWeight", "DynamicWeight")
 CLUSTER_PROPERTIES = ("Name", "DynamicQuorum", "WitnessDynamicWeight", "LowerQuorumPriorityNodeID")
@@ -164,6 +179,13 @@ QUOTES = "\"'\u2018\u2019\u201a\u201b\u201c\u201d\u201e"
 Given = dict[str, Word]
 
 
+class _Call(Struct, frozen=True):
+    """One command of a pipeline."""
+
+    name: Word
+    arguments: list[Argument]
+
+
 def parse(line: str, names: Names, view: int, *, answered: bool = True) -> Request:
     """What a line of one cmdlet, or of one object piped into another, asks for. Raises CommandError.
 
@@ -171,23 +193,19 @@ def parse(line: str, names: Names, view: int, *, answered: bool = True) -> Reque
     """
     if line.lstrip().startswith("("):
         return _property_of(line, names)
-    parts = _pipeline(line)
-    while len(parts) > 1 and parts[-1][0].text.lower() in SHOWN_OTHERWISE:
-        parts.pop()
-    if len(parts) == 2 and parts[1][0].text.lower() in TABLES:
-        return _columns(parts, names)
-    if len(parts) > 2:
+    calls = _pipeline(line)
+    while len(calls) > 1 and calls[-1].name.text.lower() in SHOWN_OTHERWISE:
+        calls.pop()
+    if len(calls) == 2 and calls[1].name.text.lower() in TABLES:
+        return _columns(calls, names)
+    if len(calls) > 2:
         raise MoreError(
-            "a pipe hands on one object once here; type the cmdlets one after the other", parts[2][0].offset
+            "a pipe hands on one object once here; type the cmdlets one after the other", calls[2].name.offset
         )
-    bound = [(cmdlet(words[0]), words) for words in parts]
-    name, words = bound[-1]
-    piped: Given = {}
+    name = [cmdlet(call.name) for call in calls][-1]
     if name == "Sort-Object":
-        return _sorted(bound, names)
-    if len(bound) == 2:
-        piped = _handed_on(bound[0], name, words[0].offset)
-    given = _bind(name, PLAIN[name], words[1:], piped)
+        return _sorted(calls, names)
+    given = _given(calls[-1], _handed_on(*calls) if len(calls) == 2 else None)
     if name.split("-")[1] not in REQUESTS:
         return _registry(name, given, view, answered=answered)
     return request_of(name, given, names)
@@ -231,20 +249,21 @@ def cmdlet(word: Word) -> str:
     """The cmdlet of that name. Raises CommandError with the nearest one."""
     refused = find(word.text, UNMODELLED_CMDLETS)
     if refused is not None:
-        raise CommandError(f"{refused} is documented and not modelled: {UNMODELLED_CMDLETS[refused]}", word.offset)
-    found = find(word.text, PLAIN) or PLAIN_ALIASES.get(word.text.lower())
+        problem = f"{refused} is documented and not modelled: {UNMODELLED_CMDLETS[refused]}"
+        raise CommandError(problem, word.offset, Code.NOT_MODELLED)
+    found = find(word.text, FOLLOWED) or PLAIN_ALIASES.get(word.text.lower())
     if found is None:
-        raise MoreError(f"unknown command {show(word.text)}{hint(word.text, PLAIN)}", word.offset)
+        raise MoreError(f"unknown command {show(word.text)}{hint(word.text, FOLLOWED)}", word.offset)
     return found
 
 
-def _pipeline(line: str) -> list[list[Word]]:
-    """The commands of a line, each with its words. Raises CommandError."""
+def _pipeline(line: str) -> list[_Call]:
+    """The commands of a line, each with its arguments. Raises CommandError."""
     from failsim.shells.powershell.reading import read  # noqa: PLC0415 - only where there is a cmdlet
     from failsim.shells.surroundings import SyntaxProblem  # noqa: PLC0415 - as above
 
     try:
-        _, _, parameters, blocks, body, _ = read(line)
+        _, _, parameters, blocks, body, *_ = read(line)
     except SyntaxProblem as problem:
         raise CommandError(problem.problem, problem.offset) from None
     if len(body) != 1 or parameters or blocks:
@@ -252,112 +271,108 @@ def _pipeline(line: str) -> list[list[Word]]:
     kind, at, *parts = body[0]
     if kind != "pipeline" or any(part[0] != "command" for part in parts[0]):
         raise MoreError("more than commands", at)
-    return [[_word(line, name), *_arguments(line, given)] for _, _, _, name, given, _ in parts[0]]
+    return [
+        _Call(_word(_literal(line, name)), [_argument(line, each) for each in given])
+        for _, _, _, name, given, _ in parts[0]
+    ]
 
 
-def _arguments(line: str, given: Sequence[Any]) -> Iterator[Word]:
-    for kind, at, *what in given:
-        if kind == "parameter":
-            yield Word(f"-{what[0]}" if what[1] is None else f"-{what[0]}:{_word(line, what[1]).text}", at)
-        elif kind == "value":
-            yield _word(line, what[0])
-        else:
-            raise MoreError("what stands here is worked out by PowerShell", at)
+def _argument(line: str, node: Any) -> Argument:
+    kind, at, *what = node
+    if kind == "value":
+        return _literal(line, what[0])
+    if kind != "parameter":
+        raise MoreError("what stands here is worked out by PowerShell", at)
+    if what[1] is None:
+        return Argument(what[0], offset=at, value_offset=at)
+    return replace(_literal(line, what[1]), name=what[0], offset=at)
 
 
-def _word(line: str, node: Any) -> Word:
-    """What stands there, if nothing has to be worked out; a list has commas. Raises CommandError."""
+_CONSTANTS = {"true": True, "false": False, "null": None}
+
+
+def _literal(line: str, node: Any) -> Argument:
+    """A value that needs no evaluation; the text of a list has commas. Raises MoreError."""
     kind, at, *what = node
     match kind:
         case "const":
-            return Word(str(what[0]), at, bare=line[at] not in QUOTES)
+            return Argument("", what[0], str(what[0]), at, at, quoted=line[at] in QUOTES)
         case "number":
-            return Word(what[1], at)
+            return Argument("", what[0], what[1], at, at)
         case "array":
-            return Word(",".join(_word(line, each).text for each in what[0]), at)
+            items = [_literal(line, each).text or "" for each in what[0]]
+            if any("," in item for item in items):
+                raise MoreError("what stands here is worked out by PowerShell", at)
+            return Argument("", items, ",".join(items), at, at)
         case "paren" if what[0][0] == "cast" and what[0][2] == "byte[]" and what[0][3][0] == "paren":
-            return _word(line, what[0][3][2])  # ([byte[]](1,2))
-        case "var" if what[0].lower() not in ("true", "false", "null"):
-            problem = f"{show('$' + what[0])} is a variable; write what it holds where it is used"
-            raise MoreError(problem, at)
+            return _literal(line, what[0][3][2])  # ([byte[]](1,2))
+        case "var" if what[0].lower() in _CONSTANTS:
+            return Argument("", _CONSTANTS[what[0].lower()], f"${what[0]}", at, at)
         case "var":
-            return Word(f"${what[0]}", at)
+            raise MoreError(f"{show('$' + what[0])} is a variable; write what it holds where it is used", at)
     raise MoreError("what stands here is worked out by PowerShell", at)
 
 
-def _handed_on(producer: tuple[str, Sequence[Word]], consumer: str, offset: int) -> Given:
-    """The parameter that the piped object fills in. Raises CommandError where nothing fits."""
-    name, words = producer
+def _word(argument: Argument) -> Word:
+    return Word(argument.text or "", argument.value_offset, bare=not argument.quoted)
+
+
+def _handed_on(producer: _Call, consumer: _Call) -> Argument:
+    """The argument that the piped object stands for. Raises CommandError where nothing fits."""
+    name, taker = cmdlet(producer.name), cmdlet(consumer.name)
     if name not in PIPED:
-        raise MoreError(f"{name} hands on no object here{hint(name, PIPED)}", words[0].offset)
+        raise MoreError(f"{name} hands on no object here{hint(name, PIPED)}", producer.name.offset)
     naming, takers = PIPED[name]
-    parameter = takers.get(consumer.split("-")[1])
-    if parameter is None:
-        fitting = [each for each in PLAIN if each.split("-")[1] in takers]
-        raise MoreError(f"{consumer} takes nothing from {name}{hint(consumer, fitting)}", offset)
-    given = _bind(name, PLAIN[name], words[1:], {})
-    if naming not in given and "LiteralPath" not in given:
-        raise MoreError(f"a pipe hands on one object here; name it with -{naming}", words[0].offset)
-    return {parameter: given.get("LiteralPath") or given[naming]}
+    parameter = takers.get(taker.split("-")[1])
+    if parameter is None or taker in _ASKS_FOR_OWNED:
+        fitting = [each for each in FOLLOWED if each.split("-")[1] in takers]
+        raise MoreError(f"{taker} takes nothing from {name}{hint(taker, fitting)}", consumer.name.offset)
+    given = _given(producer)
+    word = given.get("LiteralPath") or given.get(naming)
+    if word is None:
+        raise MoreError(f"a pipe hands on one object here; name it with -{naming}", producer.name.offset)
+    return Argument(parameter, word.text, word.text, word.offset, word.offset, quoted=not word.bare)
 
 
-def _bind(name: str, cmdlet: Cmdlet, words: Sequence[Word], piped: Given) -> Given:
-    """Parameters by their documented names. Raises CommandError for what is unknown, ambiguous, missing or too much."""
-    given: Given = dict(piped)
-    loose: list[Word] = []
-    rest = list(words)
-    while rest:
-        word = rest.pop(0)
-        if not (word.bare and word.text.startswith("-")) or _is_number(word.text):
-            loose.append(word)
-            continue
-        typed, colon, after = word.text[1:].partition(":")
-        if find(typed, COMMON_SWITCHES) is not None:
-            continue
-        if find(typed, COMMON_VALUES) is not None and (colon or rest):
-            del rest[: 0 if colon else 1]
-            continue
-        if typed.lower() == "whatif":
-            raise MoreError("-WhatIf changes nothing; leave it out", word.offset)
-        parameter = _parameter_name(name, cmdlet, typed, word.offset)
-        if parameter in given:
-            raise CommandError(f"-{parameter} stands twice; once is enough", word.offset)
-        if parameter in cmdlet.switches:
+_ASKS_FOR_OWNED = ("Add-ClusterResource", "Add-ClusterGroup")
+"""Their -Name is that of the new object, so a piped object is not their subject."""
+
+_LISTS = ("Owners", "ComputerName", "Value", "Property")
+"""The parameters for which a plain line may give a list."""
+
+
+def _given(call: _Call, piped: Argument | None = None) -> Given:
+    """The arguments of a plain line by parameter. A switch that is off is left out. Raises CommandError."""
+    name = cmdlet(call.name)
+    entry = FOLLOWED[name]
+    bound = bind(entry, call.arguments if piped is None else [piped, *call.arguments])
+    for parameter in bound.unmodelled:
+        raise _not_modelled(name, parameter, bound.given[parameter].offset)
+    given: Given = {}
+    for parameter, argument in bound.given.items():
+        if parameter == "WhatIf":
+            raise MoreError("-WhatIf changes nothing; leave it out", argument.offset)
+        if parameter in entry.shell_only or parameter not in (*entry.modelled, *_ONLY_SHOWN):
+            raise MoreError(f"-{argument.name or parameter} of {name} is worked out by PowerShell", argument.offset)
+        word = _word(argument)
+        several = isinstance(argument.value, list) and parameter not in _LISTS
+        pattern = parameter in ("Name", "ResourceName") and parameter not in entry.strings and has_wildcards(word.text)
+        if several or pattern:
+            raise MoreError(f"{show(word.text)} is worked out by PowerShell", word.offset)
+        if parameter in entry.values or (parameter in entry.switches and argument.value):
             given[parameter] = word
-        elif colon and after:
-            given[parameter] = Word(after, word.offset + len(typed) + 2, bare=False)
-        elif rest:
-            given[parameter] = rest.pop(0)
-        else:
-            raise CommandError(f"nothing follows -{parameter}; it takes a value", word.offset)
-    free = [each for each in cmdlet.positions if each not in given]
-    if len(loose) > len(free):
-        extra = loose[len(free)]
-        raise CommandError(f"{show(extra.text)} is one word too many; quote what has blanks", extra.offset)
-    return {**given, **dict(zip(free, loose, strict=False))}
+    return given
 
 
-def _is_number(text: str) -> bool:
-    return text[1:].isdecimal()
-
-
-def _parameter_name(name: str, cmdlet: Cmdlet, typed: str, offset: int) -> str:
-    known = (*cmdlet.values, *cmdlet.switches)
-    followed = (*FOLLOWED[name].values, *FOLLOWED[name].switches)
-    exact = find(typed, known)
-    if exact is not None:
-        return exact
-    refused = find(typed, UNMODELLED.get(name, {}))
-    if refused is not None:
-        raise CommandError(f"-{refused} of {name} is documented and not modelled: {UNMODELLED[name][refused]}", offset)
-    begun = [each for each in known if typed and each.lower().startswith(typed.lower())]
-    if len(begun) > 1:
-        raise CommandError(f"-{typed} of {name} may be -{' or -'.join(begun)}; write one out", offset)
-    if not begun and typed and any(each.lower().startswith(typed.lower()) for each in followed):
-        raise MoreError(f"-{typed} of {name} is worked out by PowerShell", offset)
-    if not begun:
-        raise CommandError(f"{name} has no parameter {show('-' + typed)}{hint(typed, known)}", offset)
-    return begun[0]
+def _not_modelled(name: str, parameter: str, offset: int = 0) -> CommandError:
+    """The error for a parameter that the cmdlet's entry does not model."""
+    entry = FOLLOWED[name]
+    if entry.others is None:
+        problem = f"-{parameter} of {name} is not supported{hint(parameter, entry.modelled)}"
+        return CommandError(problem, offset, Code.NOT_MODELLED)
+    instead = UNMODELLED.get(name, {}).get(parameter, "leave it out")
+    kind = CommandError if name.split("-")[1] in REQUESTS else MoreError  # for a file it may be irrelevant
+    return kind(f"-{parameter} of {name} is documented and not modelled: {instead}", offset, Code.NOT_MODELLED)
 
 
 def _required(name: str, given: Given, parameter: str) -> Word:
@@ -453,15 +468,16 @@ def _property_of(line: str, names: Names) -> Request:
     found = _PROPERTY_OF.match(line)
     if found is None:
         raise MoreError(f"{show(line.strip())} is no property; '(Get-ClusterNode NODE).NodeWeight' would be")
-    begin = found.start("inner")
-    inner = [replace(word, offset=word.offset + begin) for word in _pipeline(found["inner"])[0]]
+    inner = _pipeline(" " * found.start("inner") + found["inner"])
+    call = inner[0]
     node: str | None = None
-    if inner[0].text.lower() == "get-clusternode":
-        given = _bind("Get-ClusterNode", PLAIN["Get-ClusterNode"], inner[1:], {})
-        node = named(_required("Get-ClusterNode", given, "Name"), names.nodes, "node")
-    elif inner[0].text.lower() != "get-cluster":
-        nearest = hint(inner[0].text, ("Get-ClusterNode", "Get-Cluster"))
-        raise CommandError(f"{show(inner[0].text)} has no properties here{nearest}", inner[0].offset)
+    if call.name.text.lower() not in ("get-clusternode", "get-cluster"):
+        nearest = hint(call.name.text, ("Get-ClusterNode", "Get-Cluster"))
+        raise CommandError(f"{show(call.name.text)} has no properties here{nearest}", call.name.offset)
+    if len(inner) > 1:
+        raise MoreError("what stands here is worked out by PowerShell", inner[1].name.offset)
+    if call.name.text.lower() == "get-clusternode":
+        node = named(_required("Get-ClusterNode", _given(call), "Name"), names.nodes, "node")
     known = CLUSTER_PROPERTIES if node is None else NODE_PROPERTIES
     prop = find(found["name"], known)
     if prop is None:
@@ -486,14 +502,14 @@ def assigned(node: str | None, prop: str, word: Word, names: Names) -> Request:
     raise CommandError(f"{prop} is not to be set; {settable} are", word.offset)
 
 
-def _columns(parts: list[list[Word]], names: Names) -> Request:
+def _columns(calls: Sequence[_Call], names: Names) -> Request:
     """`Get-ClusterNode | ft Name, DynamicWeight`: what is shown of each node. Raises CommandError."""
-    words, wanted = parts
-    if find(words[0].text, ("Get-ClusterNode",)) is None:
-        raise CommandError(f"only nodes are shown in columns here; 'Get-ClusterNode | {wanted[0].text} Name' would be")
-    given = _bind("Get-ClusterNode", PLAIN["Get-ClusterNode"], words[1:], {})
+    source, table = calls
+    if find(source.name.text, ("Get-ClusterNode",)) is None:
+        raise CommandError(f"only nodes are shown in columns here; 'Get-ClusterNode | {table.name.text} Name' would be")
+    given = _given(source)
     columns = []
-    for each in (part for word in wanted[1:] if word.text.lower() != "-autosize" for part in _parts(word)):
+    for each in (part for argument in table.arguments for part in _parts(_word(argument))):
         column = find(each.text, NODE_PROPERTIES)
         if column is None:
             nearest = hint(each.text, NODE_PROPERTIES)
@@ -553,7 +569,9 @@ def _expression(word: Word, names: Names) -> tuple[str, ...]:
     )
     between = _DEPENDENCY.sub(" ", word.text).replace("(", " ").replace(")", " ").lower().split()
     if "or" in between:
-        raise CommandError("'or' between dependencies is documented and not modelled; 'and' is", word.offset)
+        raise CommandError(
+            "'or' between dependencies is documented and not modelled; 'and' is", word.offset, Code.NOT_MODELLED
+        )
     if any(each != "and" for each in between) or (word.text.strip() and not found):
         raise CommandError(f"{show(word.text)} is no dependency; '[RESOURCE] and [RESOURCE]' would be", word.offset)
     return tuple(dict.fromkeys(found))
@@ -582,16 +600,14 @@ def _event_log(given: Given, names: Names) -> ReadEventLog:
     return ReadEventLog(nodes, newest)
 
 
-def _sorted(bound: Sequence[tuple[str, Sequence[Word]]], names: Names) -> ReadEventLog:
+def _sorted(calls: Sequence[_Call], names: Names) -> ReadEventLog:
     """`Get-EventLog ... | Sort-Object TimeGenerated`: what a reader of several logs does."""
-    name, words = bound[-1]
-    if len(bound) != 2 or bound[0][0] != "Get-EventLog":
-        raise CommandError("Sort-Object sorts what Get-EventLog hands on; begin with that", words[0].offset)
-    by = _required(name, _bind(name, PLAIN[name], words[1:], {}), "Property")
+    if len(calls) != 2 or cmdlet(calls[0].name) != "Get-EventLog":
+        raise CommandError("Sort-Object sorts what Get-EventLog hands on; begin with that", calls[-1].name.offset)
+    by = _required("Sort-Object", _given(calls[1]), "Property")
     if by.text.lower() != "timegenerated":
         raise CommandError(f"{show(by.text)} sorts nothing here; TimeGenerated would", by.offset)
-    read = _event_log(_bind("Get-EventLog", PLAIN["Get-EventLog"], bound[0][1][1:], {}), names)
-    return replace(read, by_time=True)
+    return replace(_event_log(_given(calls[0]), names), by_time=True)
 
 
 def _registry(name: str, given: Given, view: int, *, answered: bool) -> Request:
@@ -699,8 +715,12 @@ def _data(given: Given) -> Value:
         raise MoreError(f"{show(word.text)} is converted by PowerShell; a plain number or text is not", word.offset)
     kind_word = given.get("Type") or given.get("PropertyType")
     if kind_word is None:
-        bare_number = word.bare and (word.text.isdecimal() or word.text.lower().startswith("0x"))
-        return Value.dword(number(word, 0, 2**32 - 1, "a DWord")) if bare_number else Value.sz(word.text)
+        if not (word.bare and word.text.isdecimal()):
+            return Value.sz(word.text)
+        whole = number(word, 0, 2**32 - 1, "a DWord")
+        return Value.dword(whole) if whole < 2**31 else Value.qword(whole)  # the literal is an Int64 from there on
+    if find(kind_word.text, ("None", "Unknown")):
+        raise MoreError(f"{show(kind_word.text)} is worked out by PowerShell", kind_word.offset)
     found = find(kind_word.text, TYPES)
     if found is None:
         raise CommandError(f"unknown type {show(kind_word.text)}{hint(kind_word.text, TYPES)}", kind_word.offset)

@@ -36,7 +36,7 @@ from failsim.scenario.command import (
     Show,
     Target,
 )
-from failsim.scenario.words import CommandError, Files, T, Word, hint, number, show, target
+from failsim.scenario.words import Code, CommandError, Files, T, Word, hint, number, show, target
 
 SWITCHES = {
     "add": {"/v": 1, "/ve": 0, "/t": 1, "/s": 1, "/d": 1, "/f": 0},
@@ -86,6 +86,7 @@ def parse(words: Sequence[Word], files: Files, view: int, *, answered: bool = Tr
         raise CommandError(
             f"reg {verb} is documented and not modelled; 'reg import' or 'reg restore' would change a key",
             words[0].offset,
+            Code.NOT_MODELLED,
         )
     if verb not in SWITCHES:
         raise CommandError(f"unknown operation {show(words[0].text)} of reg{hint(verb, SWITCHES)}", words[0].offset)

@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from failsim.registry import KeyPath, Value, physical
 from failsim.scenario.command import Nothing, OnNode, Request, ServiceVerb, SetValue, Target
 from failsim.scenario.net_exe import on_service
-from failsim.scenario.words import CommandError, Names, Word, find, hint, named, show
+from failsim.scenario.words import Code, CommandError, Names, Word, find, hint, named, show
 from msgspec.structs import replace
 
 VERBS = {
@@ -48,7 +48,7 @@ def parse(words: Sequence[Word], names: Names) -> Request:
         return _config(rest[0], rest[1:], node)
     if verb.text.lower() in UNMODELLED:
         right = "start, stop, query and 'config SERVICE start= demand' are"
-        raise CommandError(f"'sc {verb.text}' is documented and not modelled; {right}", verb.offset)
+        raise CommandError(f"'sc {verb.text}' is documented and not modelled; {right}", verb.offset, Code.NOT_MODELLED)
     request = on_service(VERBS[verb.text.lower()], rest[0], names)
     return replace(request, node=node, wait=None) if isinstance(request, OnNode) else replace(request, node=node)
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Sequence
+from enum import StrEnum
 from pathlib import PureWindowsPath
 from typing import TypeVar
 
@@ -21,12 +22,33 @@ from failsim.scenario.not_here import TYPOGRAPHIC
 T = TypeVar("T")
 
 
+class Code(StrEnum):
+    """The kind of a `CommandError`. Callers test this, never the message."""
+
+    INVALID = "invalid"
+    NOT_MODELLED = "not-modelled"  # a valid command that would succeed on Windows
+    OTHER_HIVE = "other-hive"  # a key outside HKEY_LOCAL_MACHINE
+    OTHER_CLUSTER = "other-cluster"
+    UNKNOWN_NAME = "unknown-name"  # of a node, a group or a resource
+    CORE_OBJECT = "core-object"  # a group or resource that every cluster has, but the scenario does not list
+    UNCLUSTERED_SERVICE = "unclustered-service"  # a service that certainly belongs to no resource
+    UNCERTAIN_SERVICE = "uncertain-service"  # a service that might belong to a resource
+    # Binding errors, by PowerShell's error IDs.
+    UNKNOWN_PARAMETER = "NamedParameterNotFound"
+    AMBIGUOUS_PARAMETER = "AmbiguousParameter"
+    DUPLICATE_PARAMETER = "ParameterAlreadyBound"
+    MISSING_VALUE = "MissingArgument"
+    EXTRA_ARGUMENT = "PositionalParameterNotFound"
+    WRONG_TYPE = "CannotConvertArgument"
+
+
 class CommandError(ValueError):
     """A line that asks for nothing: `offset` is where in the text, from 0."""
 
-    def __init__(self, problem: str, offset: int = 0) -> None:
+    def __init__(self, problem: str, offset: int = 0, code: Code = Code.INVALID) -> None:
         self.problem = problem
         self.offset = offset
+        self.code = code
         super().__init__(problem)
 
 
@@ -129,11 +151,24 @@ def find(word: str, known: Iterable[str]) -> str | None:
     return next((name for name in known if name.lower() == word.lower()), None)
 
 
+def has_wildcards(text: str) -> bool:
+    """Whether PowerShell may take a name for a pattern (about_Wildcards)."""
+    return any(mark in text for mark in "*?[")
+
+
+CORE_OBJECTS = {
+    **dict.fromkeys(("cluster group", "available storage"), "group"),
+    **dict.fromkeys(("cluster name", "cluster ip address"), "resource"),
+}
+"""What every cluster has, whether or not a scenario lists it."""
+
+
 def named(word: Word, known: Sequence[str], kind: str) -> str:
     """The node, group or resource of that name. Raises CommandError with the nearest one."""
     found = find(word.text, known)
     if found is None:
-        raise CommandError(f"unknown {kind} {show(word.text)}{hint(word.text, known)}", word.offset)
+        code = Code.CORE_OBJECT if CORE_OBJECTS.get(word.text.lower()) == kind else Code.UNKNOWN_NAME
+        raise CommandError(f"unknown {kind} {show(word.text)}{hint(word.text, known)}", word.offset, code)
     return found
 
 
@@ -177,7 +212,7 @@ def target(word: Word, view: int, *, powershell: bool = False) -> Target:
         if _OTHER_ROOT.match(text):
             wrong = "is no key below HKEY_LOCAL_MACHINE, and no checkpoint holds another"
             problem = f"{show(word.text)} {wrong}; {right} would be"
-            raise CommandError(problem, word.offset) from None
+            raise CommandError(problem, word.offset, Code.OTHER_HIVE) from None
         raise CommandError(
             f"{show(word.text)} is no key below HKEY_LOCAL_MACHINE; {right} would be", word.offset
         ) from None

@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from failsim.registry import KeyPath, Type, Value
+from failsim.scenario.powershell import TYPES
 from failsim.shells import machine
 from failsim.shells.powershell import members, operators
 from failsim.shells.powershell.frames import Stage
@@ -28,14 +29,8 @@ from failsim.shells.powershell.values import (
 from failsim.shells.surroundings import Surroundings
 from failsim.shells.windows import ENVIRONMENT, not_listed
 
-KINDS = {
-    "string": Type.SZ, "expandstring": Type.EXPAND_SZ, "binary": Type.BINARY, "dword": Type.DWORD,
-    "multistring": Type.MULTI_SZ, "qword": Type.QWORD, "none": Type.NONE,
-}  # fmt: skip
-NAMES = {
-    Type.SZ: "String", Type.EXPAND_SZ: "ExpandString", Type.BINARY: "Binary", Type.DWORD: "DWord",
-    Type.MULTI_SZ: "MultiString", Type.QWORD: "QWord", Type.NONE: "None",
-}  # fmt: skip
+KINDS = {name.lower(): kind for name, kind in TYPES.items()}
+NAMES = {kind: name for name, kind in TYPES.items()}
 
 
 # --- what a key is ------------------------------------------------------------------------------------------
