@@ -30,7 +30,7 @@ from failsim.scenario.command import (
     SaveKey,
     SetValue,
 )
-from failsim.shells.described import HIDDEN_DATA, HIDDEN_DATA_REMEDY, Described
+from failsim.shells.described import HIDDEN_DATA, Described
 from failsim.shells.machine import Enter
 from msgspec.structs import replace
 
@@ -53,7 +53,7 @@ def settled(world: World, node: str, command: Command, root: KeyTree, run: Calla
     if found.error is not None:
         return found
     if any(edit.value == _UNKNOWN for edit in found.edits):
-        return replace(found, doubt=(Status.UNRESOLVED, f"what it writes {HIDDEN_DATA}", HIDDEN_DATA_REMEDY))
+        return replace(found, doubt=(Status.UNRESOLVED, f"what it writes {HIDDEN_DATA}", HIDDEN_DATA.remedy))
     left_out = next((key for key in dict.fromkeys(e.key for e in found.edits) if _is_left_out(world, node, key)), None)
     return found if left_out is None else replace(found, doubt=_assumed(world, node, left_out))
 

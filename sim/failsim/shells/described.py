@@ -8,11 +8,14 @@ from __future__ import annotations
 
 from failsim.registry import KeyPath, KeyTree, as_typed
 from failsim.shells import windows
+from failsim.shells.reasons import Reason
 from msgspec import Struct
 
-HIDDEN_DATA = "depends on a value that was masked or not collected"
+HIDDEN_DATA = Reason(
+    "depends on a value that was masked or not collected",
+    "run 'failsim import', and put the real data in the cluster file",
+)
 """The reason for whatever depends on a placeholder (`failsim.registry.placeholders`)."""
-HIDDEN_DATA_REMEDY = "run 'failsim import' and put the real data in the cluster file"
 
 
 class Described(Struct, frozen=True):
@@ -53,11 +56,12 @@ class Described(Struct, frozen=True):
         """Why a key is unknown, as it reads after the key's name."""
         return "is not listed in the scenario" if self.collected is None else "was not collected"
 
-    def reason(self, key: KeyPath, name: str = "") -> str:
+    def reason(self, key: KeyPath, name: str = "") -> Reason:
         """The reason for whatever depends on an unknown key, or on an unknown value in it."""
         if self.collected is None:
-            return windows.not_listed(key, name)
-        return f"depends on {f'{name} in ' if name else ''}{as_typed(key)}, which was not collected"
+            return Reason(windows.not_listed(key, name), self.remedy(key))
+        what = f"{name} in {as_typed(key)}" if name else as_typed(key)
+        return Reason(f"depends on {what}, which was not collected", self.remedy(key))
 
     def remedy(self, key: KeyPath) -> str:
         """How the user can make the key known."""

@@ -23,7 +23,7 @@ from failsim.shells.powershell import calls, members
 from failsim.shells.powershell.asking import enter, look
 from failsim.shells.powershell.data import KINDS, by_itself, data, in_kind, key_thing
 from failsim.shells.powershell.frames import Run, Stage
-from failsim.shells.powershell.paths import absent, below, hidden, target
+from failsim.shells.powershell.paths import absent, around, below, hidden, target
 from failsim.shells.powershell.remote import node_of
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
@@ -33,7 +33,6 @@ from failsim.shells.powershell.values import (
     Unknown,
     text_of,
 )
-from failsim.shells.windows import not_listed
 
 # --- .NET's own way -----------------------------------------------------------------------------------------
 
@@ -80,8 +79,8 @@ def _write_value(shell: Shell, key: KeyPath, name: str, given: list[Any], text: 
 
 def _value_of_then(shell: Shell, frame: Run, key: KeyPath, name: str, default: Any) -> None:
     answer = shell.answer
-    if answer is not None and (shell.surroundings.has_more(key) if answer.things else absent(shell, key)):
-        default = Unknown(not_listed(physical(key), name))
+    if answer is not None and (around(shell).has_more(key) if answer.things else absent(shell, key)):
+        default = hidden(shell, key, name)
     found = answer.things[0].properties["Values"] if answer is not None and answer.things else None
     held = {} if found is None else {each_name.lower(): value for each_name, value in found.items()}
     nothing = default if type(default) is Unknown or found is not None else None
@@ -152,10 +151,10 @@ def _opened_then(shell: Shell, frame: Run, key: KeyPath, node: str | None, writa
     if answer.error is not None and answer.error != NOT_THERE:
         raise Trouble("IOException", answer.output or str(answer.error), "System.IO.IOException")
     frame.values[-1] = (
-        key_thing(answer.things[0], shell.surroundings, node)
+        key_thing(answer.things[0], around(shell, node), node)
         if answer.things
-        else hidden(key)
-        if absent(shell, key)
+        else hidden(shell, key, node=node)
+        if absent(shell, key, node)
         else None
     )
     if answer.things:
@@ -165,7 +164,8 @@ def _opened_then(shell: Shell, frame: Run, key: KeyPath, node: str | None, writa
 def _read_anew_then(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any]) -> None:
     """An open key shows what the registry holds now."""
     things = shell.answer.things if shell.answer is not None else ()
-    frame.values[-1] = calls.call(key_thing(things[0], shell.surroundings) if things else of, method, given)
+    now = key_thing(things[0], around(shell, of.get(members.NODE))) if things else of
+    frame.values[-1] = calls.call(now, method, given)
 
 
 THEN: dict[str, Callable[..., None]] = {

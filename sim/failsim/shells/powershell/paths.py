@@ -12,8 +12,9 @@ from failsim.registry import KeyPath, physical
 from failsim.scenario.command import (
     Target,
 )
+from failsim.shells.powershell.asking import look
 from failsim.shells.powershell.binding import cmdlet
-from failsim.shells.powershell.frames import Stage
+from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
     NOTHING,
@@ -23,7 +24,9 @@ from failsim.shells.powershell.values import (
     each,
     text_of,
 )
-from failsim.shells.windows import not_listed
+from failsim.shells.powershell.wildcards import is_pattern, query
+from failsim.shells.surroundings import Surroundings
+from msgspec.structs import replace
 
 _OTHERS = ("hkcu", "hkey_current_user", "hkcr", "hkey_classes_root", "hku", "hkey_users", "hkcc", "hkey_current_config")
 
@@ -78,17 +81,22 @@ def target(key: KeyPath, node: str | None = None) -> Target:
     return Target(physical(key), node)
 
 
-def absent(shell: Shell, key: KeyPath) -> Any:
+def absent(shell: Shell, key: KeyPath, node: str | None = None) -> Any:
     """Whether a key is there that no registry here has: False, or Unknown where no scenario says it."""
-    found = shell.surroundings.has_key(key)
+    found = shell.surroundings.has_key(key, node or shell.here)
     if found is None:
-        return Unknown(not_listed(physical(key)), among=(False, True), about=str(key).lower())
+        return Unknown(hidden(shell, key, node=node).why, among=(False, True), about=str(key).lower())
     return found
 
 
-def hidden(key: KeyPath) -> Unknown:
-    """What a key has that the scenario does not list, nor whether it does."""
-    return Unknown(not_listed(physical(key)))
+def hidden(shell: Shell, key: KeyPath, name: str = "", node: str | None = None) -> Unknown:
+    """What the scenario does not describe of a key, or a value in it that the scenario does not list."""
+    return Unknown(around(shell, node).described().reason(physical(key), name))
+
+
+def around(shell: Shell, node: str | None = None) -> Surroundings:
+    """The surroundings on a node; by default, where commands run now."""
+    return replace(shell.surroundings, node=node or shell.here)
 
 
 def paths_of(stage: Stage, item: Any) -> list[Any]:
@@ -99,11 +107,9 @@ def paths_of(stage: Stage, item: Any) -> list[Any]:
         raise Trouble("NullPath", text, "System.Management.Automation.ParameterBindingValidationException")
     if given is not None:
         return each(given)
+    if isinstance(item, Thing) and item.has("Path") and not item.has("PSPath"):
+        return each(item.get("Path"))  # bound by property name
     return [] if item is NOTHING else [item]
-
-
-def has_wildcards(path: Any) -> bool:
-    return not isinstance(path, Thing) and any(mark in text_of(path) for mark in "*?[")
 
 
 # --- places -------------------------------------------------------------------------------------------------
@@ -135,8 +141,7 @@ def _location(shell: Shell, stage: Stage, item: Any) -> None:
     paths = paths_of(stage, item)
     match stage.does:
         case "Get-Location":
-            here = shell.process.location[-1]
-            shell.write([Thing("PathInfo", (("Path", here), ("ProviderPath", here)), here)], stage.out)
+            shell.write([path_info(shell.process.location[-1])], stage.out)
         case "Pop-Location":
             if len(shell.process.location) > 1:
                 shell.process.location.pop()
@@ -152,17 +157,27 @@ def _whole_path(shell: Shell, path: Any) -> str:
 
 
 def _resolve_path(shell: Shell, stage: Stage, item: Any) -> None:
-    for path in paths_of(stage, item):
+    for path in reversed(paths_of(stage, item)):
+        key = key_of(shell, path)
+        if key is not None and is_pattern(stage, path, key):
+            look(shell, query(key), "wildcard", [stage, key, "resolved"])
+            continue
         whole = _whole_path(shell, path)
-        shell.write([Thing("PathInfo", (("Path", whole), ("ProviderPath", whole)), whole)], stage.out)
+        shell.frames.append(Then("write", [[path_info(whole)], stage.out]))
+
+
+def path_info(path: str) -> Thing:
+    """A path as `Resolve-Path` and `Get-Location` hand it on."""
+    return Thing("PathInfo", (("Path", path), ("ProviderPath", path)), path)
 
 
 def _drive(shell: Shell, stage: Stage, item: Any) -> None:
     """`New-PSDrive App -PSProvider Registry -Root HKLM:\\SOFTWARE\\App`: paths may begin with `App:` from then on."""
     for name in each(stage.given.get("Name", None if item is NOTHING else item)):
-        root = None if stage.does == "Remove-PSDrive" else key_of(shell, stage.given.get("Root"))
-        drives = {known: key for known, key in shell.process.drives.items() if known != text_of(name).lower()}
         share = text_of(stage.given.get("Root"))
+        bare = ":" not in share and text_of(stage.given.get("PSProvider")).lower().endswith("registry")
+        root = None if stage.does == "Remove-PSDrive" else key_of(shell, f"Registry::{share}" if bare else share)
+        drives = {known: key for known, key in shell.process.drives.items() if known != text_of(name).lower()}
         if root is None and share.startswith("\\\\"):
             shell.disks = shell.disks.connected(f"{text_of(name)}:", share, shell.here)
         shell.process.drives = drives if root is None else {**drives, text_of(name).lower(): str(root)}

@@ -1,6 +1,6 @@
 r"""The registry provider: cmdlets on keys and values, at `HKLM:\...`.
 
-Other drives hold files here, which no cluster restores: what is done to them is passed over.
+Other paths are handled by `failsim.shells.powershell.drives`.
 
 Sources:  about_Registry_Provider, the pages of the item cmdlets; recorded answers of the shell.
 """
@@ -8,10 +8,11 @@ Sources:  about_Registry_Provider, the pages of the item cmdlets; recorded answe
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from difflib import get_close_matches
 from typing import Any
 
-from failsim.registry import KeyPath, as_typed, physical
+from failsim.registry import EMPTY, KeyPath, as_typed, physical
 from failsim.scenario.cmdlets import FOLLOWED
 from failsim.scenario.command import (
     ClearValue,
@@ -28,7 +29,7 @@ from failsim.scenario.command import (
     Target,
 )
 from failsim.shells import machine
-from failsim.shells.powershell import files, operators
+from failsim.shells.powershell import drives, operators, wildcards
 from failsim.shells.powershell.asking import complain_of_answer, enter, look, typed, what_if
 from failsim.shells.powershell.binding import cmdlet
 from failsim.shells.powershell.data import NAMES, by_itself, data, key_thing, name_of, value_for, values_thing
@@ -36,11 +37,11 @@ from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.members import MORE
 from failsim.shells.powershell.paths import (
     absent,
+    around,
     below,
-    has_wildcards,
     hidden,
-    is_other_root,
     key_of,
+    path_info,
     paths_of,
     target,
 )
@@ -50,11 +51,13 @@ from failsim.shells.powershell.values import (
     NOTHING,
     Thing,
     Trouble,
+    Unclear,
     Unknown,
     each,
     text_of,
 )
-from failsim.shells.windows import not_listed
+from failsim.shells.powershell.wildcards import has_wildcards
+from failsim.shells.reasons import Reason, prefixed, remedy_of
 
 _SHARED = "Filter Include Exclude Credential"
 CMDLETS = (
@@ -70,122 +73,130 @@ CMDLETS = (
 def _at_keys(shell: Shell, stage: Stage, item: Any, then: str) -> None:
     """Look at each key that is named, with what a wildcard stands for, and go on with `then`."""
     for path in reversed(paths_of(stage, item)):
-        key = key_of(shell, path)
+        key = _key(shell, stage, path)
         if key is None:
-            _elsewhere(shell, stage, path)
-        elif has_wildcards(path) and "LiteralPath" not in stage.given:
-            parent = KeyPath(
-                key.names[: next(at for at, name in enumerate(key.names) if any(mark in name for mark in "*?["))]
-            )
-            request = QueryKey(target(parent), recurse=len(key.names) - len(parent.names) > 1, listing=Listing.CHILDREN)
-            look(shell, request, "wildcard", [stage, str(key), then])
+            (drives.read if _reads(stage) else drives.change)(shell, stage, path)
+        elif wildcards.is_pattern(stage, path, key):
+            look(shell, wildcards.query(key), "wildcard", [stage, key, then])
         else:
             look(shell, QueryKey(target(key), listing=Listing.VALUES), then, [stage, key, None])
 
 
-def _meant(path: Any) -> bool:
-    """Whether somebody meant a key, and left the colon out, or named a drive that is nowhere."""
-    return _MEANT.match(text_of(path)) is not None
-
-
-_OF_FILES = ("isreadonly", "attributes", "lastwritetime", "lastaccesstime", "creationtime", "")
-"""Properties that a file has."""
-
-_MEANT = re.compile(
-    r"(?:HKLM|HKEY_LOCAL_MACHINE)\\"
-    r"|(?!(?:env|variable|function|alias|cert|wsman|temp|hk\w+|microsoft[\w.]*|registry):)[a-z]\w+:(?!\\\\)",
-    re.IGNORECASE,
+_NOT_ON_KEYS = (
+    *("Credential", "Filter", "OlderThan", "NewerThan", "Stream", "Attributes", "File", "Directory"),
+    *("ToSession", "FromSession", "Container"),
 )
+"""Parameters that the registry provider refuses, or that are not modelled for it."""
 
 
-def _elsewhere(shell: Shell, stage: Stage, path: Any) -> None:
-    """A path that is no key of this machine."""
-    name = text_of(stage.given.get("Name")).lower()
-    of_key = stage.does.endswith("-ItemProperty") and not is_other_root(path) and name not in _OF_FILES
-    if (of_key or _meant(path)) and stage.does not in (
-        "Get-Item",
-        "Get-ItemProperty",
-        "Get-ItemPropertyValue",
-        "Get-ChildItem",
-        "Test-Path",
-    ):
-        text = f"Cannot find path '{text_of(path)}' because it does not exist."
-        raise Trouble("NoKeysPath", text, "System.Management.Automation.ItemNotFoundException")
-    if stage.does in ("Copy-Item", "Move-Item", "Rename-Item", "Remove-Item") and not is_other_root(path):
-        files.carry(shell, stage, text_of(path))
-    elif type(there := exists(shell, path)) is Unknown:
-        shell.write([there], stage.out)
-    elif stage.does in ("Get-Item", "Get-ItemProperty", "Get-ItemPropertyValue", "Get-ChildItem"):
-        text = f"Cannot find path '{text_of(path)}' because it does not exist."
-        if there and _DRIVE.match(text_of(path)):
-            shell.write([_in_drive(shell, path)], stage.out)
-            return
-        if there:
-            shell.write(
-                [Thing("System.IO.FileInfo", (("Name", text_of(path)), ("FullName", text_of(path))), text_of(path))],
-                stage.out,
-            )
-            return
-        shell.complain(
-            Trouble("PathNotFound", text, "System.Management.Automation.ItemNotFoundException"), stage.action
-        )
+def _key(shell: Shell, stage: Stage, path: Any) -> KeyPath | None:
+    """The key that a path names. Raises Unclear if the cmdlet is given something that is not modelled for keys."""
+    key, given = key_of(shell, path), stage.given
+    if key is None:
+        return None
+    names = [name for name in _NOT_ON_KEYS if given.get(name) is not None]
+    if "ItemType" in given and given.get("Value") is not None:
+        names.append("ItemType")  # the type of the default value
+    if "Destination" in given and ((goal := key_of(shell, given["Destination"])) is None or has_wildcards(goal)):
+        names.append("Destination")
+    if names:
+        raise Unclear(Unknown(f"depends on this -{names[0]} of {stage.does}, which is not modelled for registry keys"))
+    return key
 
 
-_DRIVE = re.compile(r"(env|variable|function):\\?(.+)", re.IGNORECASE)
-"""Drives that hold what a script has set."""
+def _reads(stage: Stage) -> bool:
+    return stage.does.startswith(("Get-", "Test-", "Resolve-", "Convert-"))
 
 
-def exists(shell: Shell, path: Any) -> Any:
-    """Whether there is something at a path that is no key of the machine; Unknown: nobody knows here."""
-    if is_other_root(path):
-        return Unknown(f"depends on {text_of(path)}, which no scenario lists")
-    drive = _DRIVE.match(text_of(path))
-    if drive is None:
-        return files.exists(shell, path)
-    if drive[1].lower() == "function":
-        return shell.run_frame().scope.function(drive[2].lower()) is not None
-    found = _in_drive(shell, path).get("Value")
-    return found if type(found) is Unknown else found is not None
+def _undescribed(shell: Shell, stage: Stage, key: KeyPath) -> None:
+    """A wildcard may match more in this key than the scenario describes."""
+    unknown = hidden(shell, key)
+    if _reads(stage):
+        shell.frames.append(Then("write", [[unknown], stage.out]))
+    elif not what_if(stage):
+        shell.pass_over(stage.call.line, stage.call.text, prefixed("what it does", unknown.why))
 
 
-def _in_drive(shell: Shell, path: Any) -> Thing:
-    drive = _DRIVE.match(text_of(path))
-    assert drive is not None
-    name = f"env:{drive[2]}" if drive[1].lower() == "env" else drive[2]
-    return Thing("System.Collections.DictionaryEntry", (("Name", drive[2]), ("Value", shell.variable(name))), drive[2])
+def _wildcard_then(shell: Shell, stage: Stage, pattern: KeyPath, then: str) -> None:
+    found, more = wildcards.matches(shell, pattern)
+    if more is not None:
+        _undescribed(shell, stage, more)
+    for thing in reversed(found):
+        shell.frames.append(Then(then, [stage, KeyPath.parse(thing.properties["Path"]), thing]))
 
 
-def _wildcard_then(shell: Shell, stage: Stage, pattern: str, then: str) -> None:
+def _resolved_then(shell: Shell, stage: Stage, key: KeyPath, _: machine.Thing) -> None:
+    shell.write([path_info(f"HKLM:\\{key}")], stage.out)
+
+
+def _looked_at(shell: Shell, thing: machine.Thing | None) -> machine.Thing | None:
+    """The key that a wildcard has matched, or else the one in the answer; None: it is not there."""
     answer = shell.answer
-    assert answer is not None
-    wanted = operators.wildcard(pattern.replace("`", "``"))
-    depth = pattern.count("\\")
-    found = [each_thing for each_thing in answer.things if wanted.fullmatch(each_thing.properties["Path"])]
-    parent = KeyPath.parse(re.split(r"\\[^\\]*[*?\[]", pattern)[0])
-    there = absent(shell, parent) if answer.error else shell.surroundings.has_more(parent)
-    if there and stage.does.startswith("Get-"):
-        shell.frames.append(Then("write", [[hidden(parent)], stage.out]))
-    for thing in reversed([each_thing for each_thing in found if each_thing.properties["Path"].count("\\") == depth]):
-        key = KeyPath.parse(thing.properties["Path"])
-        shell.frames.append(Then(then, [stage, key, thing]))
+    return thing or (answer.things[0] if answer is not None and answer.things else None)
 
 
 def _found(shell: Shell, key: KeyPath, thing: machine.Thing | None, stage: Stage) -> machine.Thing | None:
-    """The key that was looked at; where it is not there, that is an error."""
-    if thing is not None:
-        return thing
-    answer = shell.answer
-    if answer is not None and answer.things:
-        return answer.things[0]
+    """The key that a cmdlet reads; where it is not there, that is an error."""
+    found, answer = _looked_at(shell, thing), shell.answer
+    if found is not None:
+        return found
     said = answer.output if answer is not None and answer.error not in (None, machine.NOT_THERE) else ""
-    if not said and stage.does.startswith("Get-") and (there := absent(shell, key)):
-        more = Thing(CUSTOM, ((MORE, as_typed(physical(key))),))
+    if not said and (there := absent(shell, key)):
+        why = hidden(shell, key).why
+        more = Thing(CUSTOM, ((MORE, Reason(as_typed(physical(key)), remedy_of(why))),))
         among = (None, more) if type(there) is Unknown else ()
-        shell.write([Unknown(not_listed(physical(key)), among=among, about=str(key).lower())], stage.out)
+        shell.write([Unknown(why, among=among, about=str(key).lower())], stage.out)
         return None
-    text = said or f"Cannot find path 'HKLM:\\{key}' because it does not exist."
-    shell.complain(Trouble("PathNotFound", text, "System.Management.Automation.ItemNotFoundException"), stage.action)
+    shell.complain(Trouble("PathNotFound", said, drives.NOT_FOUND) if said else _no_path(key), stage.action)
     return None
+
+
+def _no_path(key: KeyPath) -> Trouble:
+    return Trouble("PathNotFound", f"Cannot find path 'HKLM:\\{key}' because it does not exist.", drives.NOT_FOUND)
+
+
+def _no_property(key: KeyPath, name: str) -> Trouble:
+    text = f"Property {name} does not exist at path HKEY_LOCAL_MACHINE\\{key}."
+    return Trouble("PSArgumentException", text, "System.Management.Automation.PSArgumentException")
+
+
+def _tolerates(shell: Shell, stage: Stage, key: KeyPath, name: str | None, found: machine.Thing | None) -> bool:
+    """Whether a removal of what is certainly absent is meant to do nothing: it silences its error.
+
+    One whose name is almost that of an existing key or value is taken for a misspelling, and so fails.
+    """
+    known = around(shell)
+    if not stage.does.startswith("Remove-") or stage.action not in ("silentlycontinue", "ignore"):
+        return False
+    if found is not None and name is not None:
+        return not known.has_more(key) and not _resembles(name, found.properties["Values"])
+    if shell.answer is None or shell.answer.error != machine.NOT_THERE:
+        return False
+    described, key = known.described(), physical(key)
+    depth = next((depth for depth in range(len(key)) if described.listed.at(key.names[: depth + 1]) is None), None)
+    if depth is None:
+        return True  # the script has removed it already
+    parent = described.listed.at(key.names[:depth]) or EMPTY
+    siblings = (sibling for sibling, _ in parent.keys.items())
+    return not described.is_left_out(key) and not _resembles(key.names[depth], siblings)
+
+
+def _resembles(name: str, others: Iterable[str]) -> bool:
+    """Whether a name is a likely misspelling of another. Numbered names, such as SQLArg2 and SQLArg3, are not."""
+    typed_name, *known = (re.sub(r"\d", "", each_name.lower()) for each_name in (name, *others))
+    known = [other for other in known if other != typed_name]
+    return any(sorted(other) == sorted(typed_name) for other in known) or bool(
+        get_close_matches(typed_name, known, 1, 0.85)
+    )
+
+
+def _changed_then(shell: Shell, stage: Stage, key: KeyPath, missing: tuple[str, ...]) -> None:
+    """A change to a key or to a value has returned. `missing`: its error if it fails because that is not there."""
+    if missing and shell.answer is not None and shell.answer.error == machine.NOT_THERE:
+        shell.complain(Trouble(*missing), stage.action, shown=True)
+        return
+    why = f"depends on -PassThru of {stage.does} on HKLM:\\{key}, which is not modelled"
+    complain_of_answer(shell, stage, Unknown(why) if stage.given.get("PassThru") else None)
 
 
 def _set_property(shell: Shell, stage: Stage, item: Any) -> None:
@@ -217,8 +228,7 @@ def _new_property(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _set_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing | None) -> None:
-    answer = shell.answer
-    known = thing or (answer.things[0] if answer is not None and answer.things else None)
+    known = _looked_at(shell, thing)
     held = {} if known is None else {name.lower(): value for name, value in known.properties["Values"].items()}
     if stage.kept and "Name" not in stage.given:
         changes = [
@@ -260,34 +270,37 @@ def _names(stage: Stage) -> list[str]:
     return [text_of(name) for name in each(stage.given["Name"])] if stage.given.get("Name") is not None else []
 
 
-def _no_property(shell: Shell, stage: Stage, key: KeyPath, name: str) -> None:
-    text = f"Property {name} does not exist at path HKEY_LOCAL_MACHINE\\{key}."
-    shell.complain(
-        Trouble("PSArgumentException", text, "System.Management.Automation.PSArgumentException"), stage.action
-    )
-
-
 def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing | None) -> None:
-    """Remove, clear, rename, copy or move values by their names."""
-    found = _found(shell, key, thing, stage)
-    if found is None or what_if(stage):
+    """Remove, clear, rename, copy or move values by their names. One that is missing is entered too, and fails."""
+    found = _looked_at(shell, thing)
+    if what_if(stage):
+        _found(shell, key, thing, stage)
         return
-    held = list(found.properties["Values"])
+    held = [] if found is None else list(found.properties["Values"])
     for wanted in reversed(_names(stage)):
         pattern = operators.wildcard(wanted)
         names = [name for name in held if pattern.fullmatch(name or "(default)")]
-        if not names and not any(mark in wanted for mark in "*?["):
-            _no_property(shell, stage, key, wanted)
+        missing = None
+        if found is not None and has_wildcards(wanted):
+            if around(shell).has_more(key):
+                _undescribed(shell, stage, key)
+        elif not names:
+            names, missing = [name_of(wanted)], _no_path(key) if found is None else _no_property(key, wanted)
+            if _tolerates(shell, stage, key, wanted, found):
+                stage.harmless = True
+                shell.complain(missing, stage.action)
+                continue
+        more = [(name, text_of(stage.given[name])) for name in ("NewName", "Destination") if name in stage.given]
         for name in reversed(names):
+            text = typed(stage.does, ("Path", f"HKLM:\\{key}"), ("Name", name or "(default)"), *more)
             request = _property_request(shell, stage, target(key), name)
             if request is not None:
-                more = [
-                    (each_name, text_of(stage.given[each_name]))
-                    for each_name in ("NewName", "Destination")
-                    if each_name in stage.given
-                ]
-                text = typed(stage.does, ("Path", f"HKLM:\\{key}"), ("Name", name or "(default)"), *more)
-                enter(shell, text, request, stage.call.line, "done", [stage, None])
+                enter(shell, text, request, stage.call.line, "changed", [stage, key, _parts(missing)])
+
+
+def _parts(trouble: Trouble | None) -> tuple[str, ...]:
+    """An error as data that a frame can hold."""
+    return () if trouble is None else (trouble.name, trouble.text, trouble.kind)
 
 
 def _property_request(shell: Shell, stage: Stage, at: Target, name: str) -> Request | None:
@@ -306,25 +319,23 @@ def _get_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.
     found = _found(shell, key, thing, stage)
     if found is None:
         return
-    names = _names(stage)
-    result = values_thing(found, shell.surroundings, names)
-    missing = [
-        name for name in names if values_thing(found, shell.surroundings, [name]) is None and not has_wildcards(name)
-    ]
-    if missing and shell.surroundings.has_more(key):
-        shell.write([Unknown(not_listed(physical(key), missing[0]))], stage.out)
+    names, known = _names(stage), around(shell)
+    result = values_thing(found, known, names)
+    missing = [name for name in names if not has_wildcards(name) and values_thing(found, known, [name]) is None]
+    unlisted = missing or [name for name in names if has_wildcards(name)]
+    if unlisted and known.has_more(key):
+        shell.write([hidden(shell, key, unlisted[0])], stage.out)
         return
     for name in missing:
-        text = f"Property {name} does not exist at path HKEY_LOCAL_MACHINE\\{key}."
-        kind = "System.Management.Automation.PSArgumentException"
+        trouble = _no_property(key, name)
         if stage.does == "Get-ItemPropertyValue":  # whatever -ErrorAction says (PowerShell issue 5906)
-            raise Trouble("Argument", text, kind)
-        shell.complain(Trouble("PSArgumentException", text, kind), stage.action)
+            raise Trouble("Argument", trouble.text, trouble.kind)
+        shell.complain(trouble, stage.action)
     if result is None:
         return
     if stage.does == "Get-ItemPropertyValue":
         shell.write([result.get(name) for name in names if name not in missing], stage.out)
-    elif names or found.properties["Values"]:
+    elif names or found.properties["Values"] or known.has_more(key):
         shell.write([result], stage.out)
 
 
@@ -334,17 +345,21 @@ def _get_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.
 def _get_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing | None) -> None:
     found = _found(shell, key, thing, stage)
     if found is not None:
-        shell.write([key_thing(found, shell.surroundings)], stage.out)
+        shell.write([key_thing(found, around(shell))], stage.out)
 
 
 def _children(shell: Shell, stage: Stage, item: Any) -> None:
+    recurse = bool(stage.given.get("Recurse"))
     for path in reversed(paths_of(stage, item) or [shell.process.location[-1]]):
-        key = key_of(shell, path)
+        key = _key(shell, stage, path)
         if key is None:
-            _elsewhere(shell, stage, path)
+            drives.read(shell, stage, path)
+        elif wildcards.is_pattern(stage, path, key):
+            look(shell, wildcards.query(key, recurse=recurse), "matching children", [stage, key])
+        elif "Include" in stage.given and not recurse:
+            raise Unclear(Unknown("depends on -Include without -Recurse or a wildcard, which is not modelled"))
         else:
-            request = QueryKey(target(key), recurse=bool(stage.given.get("Recurse")), listing=Listing.CHILDREN)
-            look(shell, request, "children", [stage, key])
+            look(shell, QueryKey(target(key), recurse=recurse, listing=Listing.CHILDREN), "children", [stage, key])
 
 
 def _children_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
@@ -352,79 +367,105 @@ def _children_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
     assert answer is not None
     if answer.error:
         _found(shell, key, None, stage)
+    else:
+        _list(shell, stage, answer.things, len(key), key if around(shell).has_more(key) else None)
+
+
+def _matching_children_then(shell: Shell, stage: Stage, pattern: KeyPath) -> None:
+    """A wildcard lists the keys that match; with `-Recurse`, the keys below those."""
+    assert shell.answer is not None
+    found, more = wildcards.matches(shell, pattern)
+    if not stage.given.get("Recurse"):
+        _list(shell, stage, found, len(pattern) - 1, more)
         return
-    things = [key_thing(thing, shell.surroundings) for thing in answer.things]
-    if stage.given.get("Filter") is not None or stage.given.get("Include") is not None:
-        wanted = operators.wildcard(text_of(stage.given.get("Filter") or stage.given.get("Include")))
-        things = [thing for thing in things if wanted.fullmatch(text_of(thing.get("PSChildName")))]
-    more = [hidden(key)] if shell.surroundings.has_more(key) else []
-    shell.write(
-        [*(thing.get("PSChildName") if stage.given.get("Name") else thing for thing in things), *more], stage.out
-    )
+    if not found:  # PowerShell then searches for the last name at every depth
+        raise Unclear(Unknown("depends on -Recurse with a wildcard that matches no key, which is not modelled"))
+    tops = [KeyPath.parse(thing.properties["Path"]) for thing in found]
+    keys = ((KeyPath.parse(thing.properties["Path"]), thing) for thing in shell.answer.things)
+    inside = [thing for key, thing in keys if len(key) > len(pattern) and any(top.covers(key) for top in tops)]
+    _list(shell, stage, inside, len(pattern), more or next(filter(around(shell).has_more, tops), None))
+
+
+def _list(shell: Shell, stage: Stage, found: Iterable[machine.Thing], depth: int, more: KeyPath | None) -> None:
+    """Hand keys on; with `-Name`, their paths below `depth`. `more`: a key that may have others."""
+    wanted = [operators.wildcard(text_of(pattern)) for pattern in each(stage.given.get("Include") or "*")]
+    known, listed = around(shell), []
+    for thing in found:
+        names = thing.properties["Path"].split("\\")
+        if any(pattern.fullmatch(names[-1]) for pattern in wanted):
+            listed.append("\\".join(names[depth:]) if stage.given.get("Name") else key_thing(thing, known))
+    shell.write(listed if more is None else [*listed, hidden(shell, more)], stage.out)
 
 
 def _test_path(shell: Shell, stage: Stage, item: Any) -> None:
+    kind = text_of(stage.given.get("PathType", "Any")).lower()
+    kinds = [name for number, name in enumerate(_PATH_TYPES) if name.startswith(kind) or kind == str(number)]
+    if len(kinds) != 1 or stage.given.get("IsValid"):
+        raise Unclear(Unknown("depends on -IsValid or this -PathType of Test-Path, which is not modelled"))
     for path in reversed(paths_of(stage, item)):
-        key = key_of(shell, path)
         if path is None or text_of(path) == "":
             raise Trouble(
                 "ParameterArgumentValidationErrorNullNotAllowed",
                 "Cannot bind argument to parameter 'Path' because it is null.",
             )
+        key = _key(shell, stage, path)
         if key is None:
-            shell.write([exists(shell, path)], stage.out)
-        elif has_wildcards(path):
-            parent = KeyPath(
-                key.names[: next(at for at, name in enumerate(key.names) if any(mark in name for mark in "*?["))]
-            )
-            look(shell, QueryKey(target(parent), listing=Listing.CHILDREN), "tested", [stage, parent, str(key)])
+            shell.frames.append(Then("write", [[drives.test(shell, stage, path, kinds[0])], stage.out]))
+        elif wildcards.is_pattern(stage, path, key):
+            look(shell, wildcards.query(key), "tested", [stage, key, True, kinds[0]])
         else:
-            look(shell, QueryKey(target(key), listing=Listing.VALUES), "tested", [stage, key, ""])
+            look(shell, QueryKey(target(key), listing=Listing.VALUES), "tested", [stage, key, False, kinds[0]])
 
 
-def _tested_then(shell: Shell, stage: Stage, key: KeyPath, pattern: str) -> None:
+_PATH_TYPES = ("any", "container", "leaf")
+
+
+def _tested_then(shell: Shell, stage: Stage, key: KeyPath, is_pattern: bool, kind: str) -> None:
     answer = shell.answer
     assert answer is not None
-    there: Any = not answer.error and (
-        not pattern or any(operators.wildcard(pattern).fullmatch(thing.properties["Path"]) for thing in answer.things)
-    )
-    if not there and answer.error in (None, machine.NOT_THERE):
-        there = (
-            hidden(key)
-            if pattern and shell.surroundings.has_more(key)
-            else absent(shell, key)
-            if answer.error
-            else False
-        )
+    there: Any = not answer.error
+    if kind == "leaf" or answer.error not in (None, machine.NOT_THERE):  # every key is a container
+        there = False
+    elif is_pattern:
+        found, more = wildcards.matches(shell, key)
+        there = bool(found) or (more is not None and hidden(shell, more))
+    elif not there:
+        there = absent(shell, key)
     shell.write([there], stage.out)
 
 
 def _new_item(shell: Shell, stage: Stage, item: Any) -> None:
-    given = stage.given
     for path in reversed(paths_of(stage, item) or [shell.process.location[-1]]):
-        key = key_of(shell, path)
-        if key is None and _MEANT.match(text_of(path)):
-            _elsewhere(shell, stage, path)
+        key = _key(shell, stage, path)
         if key is None:
-            files.keep(shell, path)
-            continue
-        if given.get("Name") is not None:
-            key = KeyPath((*key.names, *below(text_of(given["Name"])).names))
-        force = bool(given.get("Force"))
-        default = by_itself(given["Value"]) if given.get("Value") is not None else None
-        if what_if(stage):
-            continue
-        request = CreateKey(target(key), may_exist=force, parents=force, default=default)
-        text = typed("New-Item", ("Path", f"HKLM:\\{key}"), ("Value", given.get("Value")), ("Force", force or None))
-        if stage.action and not force and default is None:
-            look(shell, QueryKey(target(key), listing=Listing.VALUES), "make sure", [stage, text, request])
+            drives.change(shell, stage, path)
+        elif stage.given.get("Name") is not None and wildcards.is_pattern(stage, path, key):
+            # Without -Name, the path is the new key's own, and is not expanded (the page of New-Item).
+            look(shell, wildcards.query(key), "wildcard", [stage, key, "new key"])
         else:
-            enter(shell, text, request, stage.call.line, "made", [stage, key])
+            _new_key(shell, stage, key, None)
+
+
+def _new_key(shell: Shell, stage: Stage, key: KeyPath, _: machine.Thing | None) -> None:
+    given = stage.given
+    if given.get("Name") is not None:
+        key = KeyPath((*key.names, *below(text_of(given["Name"])).names))
+    force = bool(given.get("Force"))
+    default = by_itself(given["Value"]) if given.get("Value") is not None else None
+    if what_if(stage):
+        return
+    request = CreateKey(target(key), may_exist=force, parents=force, default=default)
+    text = typed("New-Item", ("Path", f"HKLM:\\{key}"), ("Value", given.get("Value")), ("Force", force or None))
+    if stage.action and not force and default is None:
+        look(shell, QueryKey(target(key), listing=Listing.VALUES), "make sure", [stage, text, request])
+    else:
+        enter(shell, text, request, stage.call.line, "made", [stage, key])
 
 
 def _make_sure_then(shell: Shell, stage: Stage, text: str, request: CreateKey) -> None:
     """`New-Item KEY -ErrorAction ...` counts on its error: where the key is there, no change has failed."""
     if shell.answer is not None and shell.answer.things:
+        stage.harmless = True
         shell.complain(
             Trouble("IOException", "A key in this path already exists.", "System.IO.IOException"), stage.action
         )
@@ -443,8 +484,13 @@ def _made_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
 
 def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing | None) -> None:
     """Remove, clear, set, copy, move or rename a key."""
-    found = _found(shell, key, thing, stage)
-    if found is None or what_if(stage):
+    missing = _no_path(key) if _looked_at(shell, thing) is None else None
+    if what_if(stage):
+        _found(shell, key, thing, stage)
+        return
+    if missing is not None and _tolerates(shell, stage, key, None, None):
+        stage.harmless = True
+        shell.complain(missing, stage.action)
         return
     given, at = stage.given, target(key)
     request: Request | None = None
@@ -469,7 +515,7 @@ def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing
         return
     more = [(name, given[name]) for name in ("Value", "NewName", "Destination", "Recurse") if given.get(name)]
     text = typed(stage.does, ("Path", f"HKLM:\\{key}"), *more)
-    enter(shell, text, request, stage.call.line, "done", [stage, None])
+    enter(shell, text, request, stage.call.line, "changed", [stage, key, _parts(missing)])
 
 
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
@@ -499,6 +545,10 @@ THEN: dict[str, Callable[..., None]] = {
     "get property": _get_property_then,
     "get item": _get_item_then,
     "children": _children_then,
+    "matching children": _matching_children_then,
+    "resolved": _resolved_then,
+    "changed": _changed_then,
+    "new key": _new_key,
     "tested": _tested_then,
     "make sure": _make_sure_then,
     "complain": lambda shell, stage, *trouble: shell.complain(Trouble(*trouble), stage.action),
