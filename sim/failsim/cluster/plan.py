@@ -91,6 +91,7 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
     `clocks`: those of the nodes whose clock is not right.
     `networks`: by name, in order (`failsim.cluster.network`).
     `collected`: for each node of a real cluster, the keys that were read completely; empty: it is written by hand.
+    `name`: the cluster's own name; empty: the scenario does not state it.
     """
 
     nodes: tuple[str, ...]
@@ -107,6 +108,7 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
     clocks: dict[str, NodeClock] = {}
     networks: dict[str, Role] = msgspec.field(default_factory=DEFAULT.copy)
     collected: dict[str, tuple[KeyPath, ...]] = {}
+    name: str = ""
 
     @property
     def quorum(self) -> QuorumConfiguration:

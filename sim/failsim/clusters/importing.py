@@ -93,6 +93,7 @@ def imported(cluster: Cluster, folder: str) -> Imported:
     document: dict[str, Any] = {
         "scenario": f"{cluster.name or 'The cluster'} as it was collected",
         "cluster": {
+            **({"name": cluster.name} if cluster.name else {}),
             **_generation(cluster),
             **_quorum(cluster, nodes),
             "nodes": nodes,

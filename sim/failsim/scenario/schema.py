@@ -189,6 +189,7 @@ CLUSTER = _object(
             "type": "integer",
             "description": "the nodes' Windows code page, in which files in ANSI are read; by default 1252",
         },
+        "name": {**WORD, "description": "the cluster's own name, as -Cluster names it"},
         "collected": _map(
             _list(WORD),
             "of a real cluster: the keys that were read completely, for each node or 'all'; other keys are unknown",

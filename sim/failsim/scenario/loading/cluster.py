@@ -26,7 +26,7 @@ def cluster(source: Source, item: Item) -> ClusterPlan:
     release = _release(source, item.get("release"), profile)
     nodes = source.unique(item.value["nodes"], "node")
     groups, resources = _groups(source, item, nodes)
-    policy_item, clock_item = item.get("policy"), item.get("starts_at")
+    policy_item, clock_item, name_item = item.get("policy"), item.get("starts_at"), item.get("name")
     return ClusterPlan(
         nodes=nodes,
         groups=groups,
@@ -42,6 +42,7 @@ def cluster(source: Source, item: Item) -> ClusterPlan:
         clocks=_clocks(source, item.get("clocks"), nodes),
         networks=_networks(source, item.get("networks")),
         collected=_collected(source, item.get("collected"), nodes),
+        name="" if name_item is None else name_item.value,
     )
 
 

@@ -61,17 +61,16 @@ def exists(shell: Shell, path: Any) -> Any:
     return found if type(found) is Unknown else found is not None
 
 
-def test(shell: Shell, stage: Stage, path: Any, kind: str) -> Any:
-    """`Test-Path`. `kind`: `any`, `container` or `leaf`. A file's age and whether it is a folder are mostly unknown."""
+def test(shell: Shell, path: Any, kind: str) -> Any:
+    """`Test-Path`. `kind`: `any`, `container` or `leaf`."""
     there, text = exists(shell, path), _whole(shell, path)
-    dated = "OlderThan" in stage.given or "NewerThan" in stage.given
-    if there is not True or (kind == "any" and not dated):
+    if there is not True or kind == "any":
         return there
-    if not dated and _is_file(shell, text):
+    if _is_file(shell, text):
         return kind == "leaf"
-    if not dated and kind == "container" and not PureWindowsPath(text).suffix and not _OF_SCRIPT.match(text):
+    if kind == "container" and not PureWindowsPath(text).suffix and not _OF_SCRIPT.match(text):
         return True  # assumed: a name without an extension is a folder's
-    return Unknown(f"depends on the kind or the age of {text}, which is not known here")
+    return Unknown(f"depends on whether {text} is a file or a folder, which is not known here")
 
 
 def _is_file(shell: Shell, path: str) -> bool:

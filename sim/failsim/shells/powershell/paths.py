@@ -149,6 +149,8 @@ def _location(shell: Shell, stage: Stage, item: Any) -> None:
             shell.process.location.append(_whole_path(shell, paths[0]) if paths else shell.process.location[-1])
         case _:
             shell.process.location[-1] = _whole_path(shell, paths[0]) if paths else shell.process.location[-1]
+    if stage.given.get("PassThru"):
+        shell.write([path_info(shell.process.location[-1])], stage.out)
 
 
 def _whole_path(shell: Shell, path: Any) -> str:
@@ -199,12 +201,12 @@ CMDLETS = (
         "Leaf Parent Qualifier NoQualifier LeafBase Extension IsAbsolute Resolve",
         "Path",
     ),
-    cmdlet("Resolve-Path", "Path LiteralPath Credential", "Relative", "Path"),
+    cmdlet("Resolve-Path", "Path LiteralPath", "", "Path"),
     cmdlet("Convert-Path", "Path LiteralPath", "", "Path"),
     cmdlet("Set-Location", "Path LiteralPath StackName", "PassThru", "Path"),
     cmdlet("Push-Location", "Path LiteralPath StackName", "PassThru", "Path"),
     cmdlet("Pop-Location", "StackName", "PassThru"),
-    cmdlet("Get-Location", "PSProvider PSDrive Stack StackName"),
+    cmdlet("Get-Location"),
 )
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     "Join-Path": _join_path,

@@ -59,11 +59,10 @@ from failsim.shells.powershell.values import (
 from failsim.shells.powershell.wildcards import has_wildcards
 from failsim.shells.reasons import Reason, prefixed, remedy_of
 
-_SHARED = "Filter Include Exclude Credential"
 CMDLETS = (
     *(known for name, known in FOLLOWED.items() if "Item" in name),
-    cmdlet("Set-Item", f"Path LiteralPath Value {_SHARED}", "Force PassThru", "Path Value"),
-    cmdlet("Test-Path", f"Path LiteralPath PathType OlderThan NewerThan {_SHARED}", "IsValid", "Path"),
+    cmdlet("Set-Item", "Path LiteralPath|PSPath Value", "Force PassThru", "Path Value"),
+    cmdlet("Test-Path", "Path LiteralPath|PSPath PathType|Type", "", "Path"),
 )
 
 
@@ -82,10 +81,7 @@ def _at_keys(shell: Shell, stage: Stage, item: Any, then: str) -> None:
             look(shell, QueryKey(target(key), listing=Listing.VALUES), then, [stage, key, None])
 
 
-_NOT_ON_KEYS = (
-    *("Credential", "Filter", "OlderThan", "NewerThan", "Stream", "Attributes", "File", "Directory"),
-    *("ToSession", "FromSession", "Container"),
-)
+_NOT_ON_KEYS = ("Filter", "ToSession", "FromSession", "Container")
 """Parameters that the registry provider refuses, or that are not modelled for it."""
 
 
@@ -400,8 +396,8 @@ def _list(shell: Shell, stage: Stage, found: Iterable[machine.Thing], depth: int
 def _test_path(shell: Shell, stage: Stage, item: Any) -> None:
     kind = text_of(stage.given.get("PathType", "Any")).lower()
     kinds = [name for number, name in enumerate(_PATH_TYPES) if name.startswith(kind) or kind == str(number)]
-    if len(kinds) != 1 or stage.given.get("IsValid"):
-        raise Unclear(Unknown("depends on -IsValid or this -PathType of Test-Path, which is not modelled"))
+    if len(kinds) != 1:
+        raise Unclear(Unknown("depends on this -PathType of Test-Path, which is not modelled"))
     for path in reversed(paths_of(stage, item)):
         if path is None or text_of(path) == "":
             raise Trouble(
@@ -410,7 +406,7 @@ def _test_path(shell: Shell, stage: Stage, item: Any) -> None:
             )
         key = _key(shell, stage, path)
         if key is None:
-            shell.frames.append(Then("write", [[drives.test(shell, stage, path, kinds[0])], stage.out]))
+            shell.frames.append(Then("write", [[drives.test(shell, path, kinds[0])], stage.out]))
         elif wildcards.is_pattern(stage, path, key):
             look(shell, wildcards.query(key), "tested", [stage, key, True, kinds[0]])
         else:
