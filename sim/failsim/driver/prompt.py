@@ -25,6 +25,7 @@ from failsim.history.events import OPERATOR
 from failsim.registry import Win32
 from failsim.scenario.command import FOREVER, Command, NodeVerb, OnGroup, OnNode, OnResource, Shell
 from failsim.scenario.model import App, Do
+from failsim.scenario.side_effects import only_reads
 from msgspec import Struct
 
 
@@ -102,16 +103,20 @@ def record_command(
     playing = world.scripts.get(index)
     if playing is not None:
         playing.told(status, error, output)
+    label = world.steps[index].label or (None if playing is None else playing.label)
+    # What somebody else types (`may:`) has no label.
+    of_procedure = label is not None and world.recorder.ledger.begin.expect.changes is not None
     number = world.emit(
         events.Command,
         node,
         text=command.text,
         by=by,
         step=index + 1,
-        label=world.steps[index].label or (None if playing is None else playing.label),
+        label=label,
         status=status,
         error=None if error is None else error_code(error),
         output=output,
+        is_change=of_procedure and not only_reads(command),
     )
     if error is not None:
         for edit in edits:

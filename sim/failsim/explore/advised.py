@@ -12,7 +12,6 @@ Tried:    in this run, and where the scenario leaves something open in some of i
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 
 from failsim.checkpoint.policy import Policy
@@ -27,7 +26,7 @@ from failsim.explore.blame import (
     settings,
 )
 from failsim.explore.check import bounds
-from failsim.explore.counterfactual import Came, Case, Change, Repeated, step_of
+from failsim.explore.counterfactual import Came, Case, Change, Repeated, leaves_more_unresolved, step_of
 from failsim.explore.counterfactual import place as place_of
 from failsim.explore.replay import tell
 from failsim.explore.schedules import Work
@@ -96,13 +95,16 @@ class Adviser:
         assert isinstance(act, Script)
         tool = Tool.of(act.text, verdict.begin.profile, batch=act.shell == "cmd")
         rule = self._rules.setdefault(step, Rules(verdict.reading, tool)).advice(told.id)
-        line = re.match(r"line (\d+)", told.label or "")
-        place = step, (rule.commands, line and line[0])
+        location = told.location
+        line = None if location is None or location.file else location.line  # a called file is not rewritten
+        place = step, (rule.commands, line)
         if line is None or not rule.commands or (place not in self._scripted and len(self._scripted) >= TRIED):
             return rule
         if place not in self._scripted:
             lines = act.text.split("\n")
-            at = int(line[1]) - 1
+            at = line - 1
+            if not 0 <= at < len(lines):
+                return rule
             indent = lines[at][: len(lines[at]) - len(lines[at].lstrip())]
             kept = lines[at : at + 1] if told.fate is Fate.UNPROTECTED else []
             text = "\n".join([*lines[:at], *kept, *(indent + each for each in rule.commands), *lines[at + 1 :]])
@@ -124,7 +126,7 @@ class Adviser:
             bool(alike)
             and alike[-1].fate is Fate.KEPT
             and all(found.resources.get(name, {}).get("state") == "Online" for name in up)
-            and len(found.passed_over) <= len(verdict.passed_over)
+            and not leaves_more_unresolved(found, verdict)
         )
 
     def _lost(self, verdict: Verdict) -> dict[int, list[WriteVerdict]]:

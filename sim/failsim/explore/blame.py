@@ -22,6 +22,7 @@ from typing import Any
 
 import msgspec
 from failsim.checkpoint.policy import Policy
+from failsim.cluster.generation import SECOND
 from failsim.cluster.profile import Window
 from failsim.explore.counterfactual import Case, Change, Repeated, Verified
 from failsim.explore.replay import tell
@@ -49,8 +50,6 @@ NEAR = 20
 
 PATIENCE = 12
 """So many changes that hold in this run are followed through its other schedules, before the smallest is taken."""
-
-SECOND = 1_000_000
 
 
 class Cure(msgspec.Struct, frozen=True, kw_only=True):

@@ -18,6 +18,7 @@ from failsim.driver.choices import Pinned, quiet
 from failsim.driver.faults import parameters
 from failsim.driver.run import RunError
 from failsim.explore import openings
+from failsim.explore.accounts import as_json, distinct, not_run
 from failsim.explore.departures import told
 from failsim.explore.explicit import pinned
 from failsim.explore.hopes import Belied, hopes_for
@@ -35,7 +36,10 @@ from failsim.explore.search import (
     uncollected,
 )
 from failsim.explore.shortest import shortest
-from failsim.explore.tally import Found, Tally, not_run
+from failsim.explore.tally import Found, Tally
+from failsim.history.account import Entry
+from failsim.history.verdict import Fate
+from failsim.judge.result import decide
 from failsim.scenario.model import Do, May, Scenario
 from failsim.simulated.run import begun
 from msgspec import Struct
@@ -79,7 +83,11 @@ class CheckedWrites(Struct, frozen=True):
 
 
 class Check(Struct, frozen=True, kw_only=True):
-    """What all schedules of a scenario come to. `left`: what was not decided, a line each."""
+    """What all schedules of a scenario come to. `left`: what was not decided, a line each.
+
+    `left` is made of `unfinished`, what the search did not explore, and `unresolved`, the commands that are unresolved
+    in any schedule. `not_reached`: the commands that no schedule reaches. `assumptions`: those of any schedule.
+    """
 
     scenario: Scenario
     schedules: int
@@ -89,6 +97,10 @@ class Check(Struct, frozen=True, kw_only=True):
     writes: dict[str, CheckedWrites]
     anomalies: dict[str, Shown]
     failing: dict[str, Shown]
+    unfinished: tuple[str, ...] = ()
+    unresolved: tuple[Entry, ...] = ()
+    not_reached: tuple[Entry, ...] = ()
+    assumptions: tuple[Entry, ...] = ()
 
     @property
     def complete(self) -> bool:
@@ -105,12 +117,25 @@ class Check(Struct, frozen=True, kw_only=True):
     @property
     def passed(self) -> bool | None:
         """Whether every expectation holds in every schedule; None where that is not decided."""
-        return False if self.failing else True if self.complete else None
+        return decide(failures=self.failing, unresolved=self.unresolved, incomplete=not self.complete)
 
     @property
     def counterexample(self) -> str | None:
         """The token of the shortest schedule in which an expectation fails; None where none does."""
         return next((shown.replay for shown in self.failing.values()), None)
+
+    @property
+    def unjudged(self) -> tuple[str, ...]:
+        """The labels whose writes do not survive in some schedule, and of which the scenario expects nothing."""
+        expect = self.scenario.expect
+        if expect.changes is not None:
+            return ()
+        return tuple(
+            label
+            for label, writes in self.writes.items()
+            if label not in expect.writes
+            and not all(Fate(each).survives for key in writes.fates for each in key.split("+"))
+        )
 
     def to_json(self) -> dict[str, Any]:
         """The document of `failsim check --json`."""
@@ -121,6 +146,7 @@ class Check(Struct, frozen=True, kw_only=True):
             "complete": self.complete,
             "left": list(self.left),
             "expected": self.scenario.expect.stated,
+            "changes": self.scenario.expect.changes,
             "passed": self.passed,
             "failures": list(self.failures),
             "counterexample": self.counterexample,
@@ -135,6 +161,8 @@ class Check(Struct, frozen=True, kw_only=True):
                 for label, writes in self.writes.items()
             },
             "anomalies": {kind: shown.to_json() for kind, shown in self.anomalies.items()},
+            **as_json(passed_over=self.unresolved, not_reached=self.not_reached, assumptions=self.assumptions),
+            **({"unjudged": list(self.unjudged)} if self.unjudged and self.scenario.expect.stated else {}),
         }
 
 
@@ -203,12 +231,14 @@ def _checked(work: Work, runs: Runs, part: Part, at_most: int, ended: str | None
     outcomes = part.tally.found if interrupted else _shortened(work, runs, part, ended, progress)
     found = dict(sorted(outcomes.items(), key=lambda each: each[1].witness.rank))
     counted = _Counted(work, runs, found)
-    # A state that was seen before may have been come to past another line; only scripts pass lines over.
-    lines = dict.fromkeys((*(not_run(runs.made({}).history) if work.scenario.scripted else ()), *part.tally.not_run))
-    left = (*left_over(len(part.beyond), part.reasons, at_most, ended), *lines)
-    labels = dict.fromkeys(step.label for step in work.scenario.steps if step.label is not None)
+    accounts = part.tally.accounts
+    unfinished, unresolved = left_over(len(part.beyond), part.reasons, at_most, ended), distinct(accounts.unresolved)
+    left = (*unfinished, *map(not_run, unresolved))
     # A script names its writes by their lines as it goes: which there are, only its runs tell.
-    labels |= dict.fromkeys(label for come_to in found for label, _, _ in come_to.writes)
+    written = dict.fromkeys(label for come_to in found for label, _, _ in come_to.writes)
+    labels = dict.fromkeys(step.label for step in work.scenario.steps if step.label is not None) | written
+    if work.scenario.expect.changes is not None:  # every line of a procedure has a label, whether it writes or not
+        labels = {label: None for label in labels if label in written}
     return Check(
         scenario=work.scenario,
         schedules=part.tally.schedules,
@@ -218,6 +248,10 @@ def _checked(work: Work, runs: Runs, part: Part, at_most: int, ended: str | None
         writes={label: _writes(counted, label, complete=not left) for label in labels},
         anomalies=counted.shown(lambda outcome: outcome.anomalies),
         failing=counted.shown(lambda outcome: outcome.failures),
+        unfinished=unfinished,
+        unresolved=unresolved,
+        not_reached=accounts.not_reached or (),
+        assumptions=distinct(accounts.assumptions),
     )
 
 

@@ -15,19 +15,19 @@ from contextlib import suppress
 from itertools import islice
 
 from failsim.checkpoint.policy import Policy
+from failsim.explore.counterfactual import leaves_more_unresolved
 from failsim.explore.replay import tell
 from failsim.history import events
 from failsim.history.events import Change
 from failsim.history.verdict import Fate
 from failsim.judge.telling import MANY
 from failsim.judge.tool import Tool
-from failsim.judge.verdict import Verdict
+from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.registry import physical
 from failsim.scenario.document import ScenarioError
 from failsim.scenario.elsewhere import is_done, is_shown, named, named_instead, sent, session, with_all
 from failsim.scenario.model import Scenario, Script
 from failsim.scenario.rearranging import Procedure
-from failsim.scenario.runbook import SURVIVES
 
 EFFORT = 20_000
 """So many events happen in all runs that are made for one text: ten seconds or so."""
@@ -37,8 +37,6 @@ STARTS = 12
 
 NEAR = 12
 """So many lines above an edit may say where it is typed."""
-
-_LINE = re.compile(r"line (\d+)")
 
 _NEW_KEY = re.compile(r"(\s*)(New-Item\s+(?:-(?:Literal)?Path\s+)?(\"[^\"]+\"|'[^']+'|[^\s|]+).*?)\s*\Z", re.IGNORECASE)
 
@@ -103,8 +101,7 @@ def _run(scenario: Scenario, policy: Policy | None) -> Verdict:
 
 def _follows(found: Verdict, first: Verdict) -> bool:
     """Whether nothing is passed over but what was in the user's own text, whatever its number."""
-    now, then = ({re.sub(r"\d", "", each.text) for each in verdict.passed_over} for verdict in (found, first))
-    return now <= then
+    return not leaves_more_unresolved(found, first)
 
 
 def _ends_as(found: Verdict, first: Verdict) -> bool:
@@ -123,13 +120,19 @@ def _works_as(found: Verdict, first: Verdict) -> bool:
 
 def _gone(verdict: Verdict) -> list[int]:
     """The lines whose writes do not survive."""
-    lines = {_number(write.label) for write in verdict.writes if write.fate not in SURVIVES}
+    lines = {_line(write) for write in verdict.writes if not write.survives}
     return sorted(line for line in lines if line)
 
 
-def _number(label: str | None) -> int:
-    found = _LINE.match(label or "")
-    return int(found[1]) if found else 0
+def _line(write: WriteVerdict) -> int:
+    """The procedure's line that made the write; 0 if there is none."""
+    return 0 if write.location is None else write.location.main_line
+
+
+def _line_of(verdict: Verdict, command: events.Command) -> int:
+    """The procedure's line of a command; 0 if there is none."""
+    location = verdict.monitor.locations.get(command.id)
+    return 0 if location is None else location.main_line
 
 
 def _makes(found: Verdict, first: Verdict) -> bool:
@@ -153,7 +156,7 @@ KEEPS = (_makes, _follows, _ends_as, _works_as)
 def _candidates(text: str, verdict: Verdict, shell: str) -> Iterator[str | None]:
     """The text with its lost lines elsewhere: all together, and then each by itself; None after each of these."""
     procedure = Procedure(text, shell)
-    slips = {_number(write.label) for write in verdict.writes if write.fate is Fate.UNPROTECTED and write.doubt}
+    slips = {_line(write) for write in verdict.writes if write.fate is Fate.UNPROTECTED and write.doubt}
     gone = [line - 1 for line in _gone(verdict) if line <= len(procedure.lines) and line not in slips]
     if not gone:
         return
@@ -171,8 +174,8 @@ def _candidates(text: str, verdict: Verdict, shell: str) -> Iterator[str | None]
 
 def _around(procedure: Procedure, verdict: Verdict) -> tuple[list[int], list[int]]:
     """The lines that do something before the first lost write, the nearest first, and those behind the last."""
-    writing = {_number(write.label) - 1 for write in verdict.writes}
-    lost = {write.id for write in verdict.writes if write.fate not in SURVIVES}
+    writing = {_line(write) - 1 for write in verdict.writes}
+    lost = {write.id for write in verdict.writes if not write.survives}
     typed: list[int] = []
     later: list[int] = []
     at = 0
@@ -180,7 +183,7 @@ def _around(procedure: Procedure, verdict: Verdict) -> tuple[list[int], list[int
         if isinstance(event, events.Write) and event.write in lost:
             typed, later = typed or later, []
         elif isinstance(event, events.Command) and event.by == events.OPERATOR:
-            at = _number(event.label) or procedure.typed_in(event.text, at)
+            at = _line_of(verdict, event) or procedure.typed_in(event.text, at)
             if 0 < at <= len(procedure.lines):
                 later.append(at - 1)
     found = []
@@ -224,7 +227,7 @@ def _rearranged(
 def _unless_there(procedure: Procedure, verdict: Verdict) -> Iterator[str]:
     """A key that is made only if it is not there: else PowerShell's error may end the script."""
     for write in verdict.writes:
-        line = _number(write.label) - 1
+        line = _line(write) - 1
         found = _NEW_KEY.match(procedure.lines[line]) if 0 <= line < len(procedure.lines) else None
         if write.fate is Fate.REJECTED and found is not None:
             yield procedure.instead({line: f"{found[1]}if (-not (Test-Path {found[3]})) {{ {found[2]} }}"})
@@ -246,7 +249,7 @@ def _listed_again(procedure: Procedure, gone: Sequence[int], verdict: Verdict) -
 def _anew(procedure: Procedure, gone: Sequence[int], verdict: Verdict) -> Iterator[str]:
     """The checkpoint taken away before the lost steps, and added again behind them: for a renamed key also as that."""
     made = verdict.reading.writes
-    lost = [made[write.id][1] for write in verdict.writes if write.fate not in SURVIVES]
+    lost = [made[write.id][1] for write in verdict.writes if not write.survives]
     spans = [span for write in lost for span in verdict.reading.covering(write.key)]
     typed = {write.command for write in lost}
     beside = {write.key for _, write in made.values() if write.command in typed}
@@ -270,7 +273,7 @@ def _tool(procedure: Procedure, verdict: Verdict) -> Tool:
 def _elsewhere(procedure: Procedure, gone: Sequence[int], verdict: Verdict) -> Iterator[str]:
     """The lost lines typed on another node, or on all."""
     nodes, lines = verdict.begin.nodes, procedure.lines
-    acting = {_number(event.label) - 1 for event in verdict.history if isinstance(event, events.Command)}
+    acting = {_line_of(verdict, event) - 1 for event in verdict.history if isinstance(event, events.Command)}
     together = session(lines, gone[-1])
     for node in nodes if together else ():
         ways = ((number, named_instead(lines[number], nodes)) for number in together)

@@ -7,6 +7,7 @@ Units:    microseconds of simulated time.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from typing import Any
 
@@ -14,6 +15,7 @@ import msgspec
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Span, Window
 from failsim.driver.choices import Pinned
+from failsim.explore.accounts import Accounts
 from failsim.explore.departures import told
 from failsim.explore.replay import tell
 from failsim.explore.search import Search
@@ -24,9 +26,6 @@ from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.command_text import Files, Names, parse_command
 from failsim.scenario.model import After, At, Do, Fault, Scenario, Script, Step
 from msgspec.structs import replace
-
-WELL = (Fate.KEPT, Fate.SUPERSEDED)
-"""The fates of a write that nothing but another write can end."""
 
 OF_STEPS = ("step", "quorum-slow", "for")
 """The choices of a step's own, which have its number in their name."""
@@ -125,7 +124,7 @@ class Case:
         self._came_through = {
             place(write)
             for write in self.verdict.writes
-            if write.fate in WELL and step_of(self.verdict, write) == self.index
+            if write.survives and step_of(self.verdict, write) == self.index
         } - {place(write) for write in lost}
 
     @property
@@ -145,7 +144,7 @@ class Case:
         told = tell(made, policy=policy, until=self.run.until, source=self.run.source)
         again = Verdict(told.history, monitor=told.monitor)
         fate = self._fate(again, change.steps)
-        if fate is None or self._refused(again, change):
+        if fate is None or self._refused(again, change) or leaves_more_unresolved(again, self.verdict):
             return None
         others = _Others(again, self.index, change.steps)
         down = self._others.down_in(others)
@@ -155,13 +154,14 @@ class Case:
         """Whether the change keeps the writes in every schedule of the scenario, or in so many of them."""
         made = self.made(change, self.run.open)
         search = Search(made, policy=change.policy or self.run.policy, until=self.run.until)
-        done = 0
+        done, accounts = 0, Accounts()
         for done, leaf in enumerate(search, 1):
             if leaf.broken or self._fate(Verdict(leaf.history()), change.steps) is not Fate.KEPT:
                 return Verified(schedules=done, complete=False, breaks=told(made, leaf.choices()))
+            accounts.add(leaf.monitor)
             if done >= at_most:
                 break
-        return Verified(schedules=done, complete=not search.left and not search.reasons)
+        return Verified(schedules=done, complete=not (search.left or search.reasons or accounts.unresolved))
 
     def _refused(self, again: Verdict, change: Change) -> bool:
         """Whether one of the commands that the change adds was refused: then it is no part of the cure."""
@@ -174,18 +174,18 @@ class Case:
 
         A key is deleted with what is below it there: of that, some may have had no like.
         """
-        fates: dict[Place, Fate] = {}
+        made: dict[Place, WriteVerdict] = {}
         deleted: list[str] = []
         for write in again.writes:
             if self.index <= step_of(again, write) < self.index + steps:
-                fates[place(write)] = write.fate
+                made[place(write)] = write
                 if write.change == "delete" and write.value is None:
                     deleted.append(f"{write.key.lower()}\\")
         lost = {place(write) for write in self.lost}
-        here = {each for each in lost if each in fates or not f"{each[0]}\\".startswith(tuple(deleted))}
-        if not here or any(fates.get(each) not in WELL for each in here | self._came_through):
+        here = {each for each in lost if each in made or not f"{each[0]}\\".startswith(tuple(deleted))}
+        if not here or not all(each in made and made[each].survives for each in here | self._came_through):
             return None
-        return Fate.KEPT if all(fates[each] is Fate.KEPT for each in here) else Fate.SUPERSEDED
+        return Fate.KEPT if all(made[each].fate is Fate.KEPT for each in here) else Fate.SUPERSEDED
 
     # --- the procedure with the change made
 
@@ -268,6 +268,15 @@ class _Others:
             for name, state in self.states.items()
             if state == "Online" and again.states.get(name, state) != state
         )
+
+
+def leaves_more_unresolved(changed: Verdict, before: Verdict) -> bool:
+    """Whether a changed procedure has an unresolved command that the original did not, wherever it is now.
+
+    Digits do not count, because the text of an entry may name a line.
+    """
+    now, then = ({re.sub(r"\d", "", each.text) for each in verdict.unresolved} for verdict in (changed, before))
+    return not now <= then
 
 
 def step_of(verdict: Verdict, write: WriteVerdict) -> int:

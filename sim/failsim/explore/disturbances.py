@@ -1,49 +1,56 @@
 """What usually disturbs a change that nobody has planned for: a failure, a restart, or a colleague.
 
-One at a time, at any time: together they would take longer than anybody waits. Only what the change has to do with is
-disturbed: the groups of the resources whose keys it writes, the nodes that own them, and those on which it writes.
+One at a time, at any time: together they would take longer than anybody waits. Only what the change could touch is
+disturbed. For a fixed list of commands, that is the groups of the resources whose keys it writes, the nodes that own
+them, and the nodes on which it writes. A script decides what to do from what it finds, so one run does not show what it
+could touch: every node is disturbed, and every resource that has a checkpoint or that the script names.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Any
 
 from failsim.checkpoint.policy import Policy
+from failsim.cluster.generation import MINUTE
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
-from failsim.explore.replay import tell
+from failsim.explore.replay import Told, tell
+from failsim.history import events
+from failsim.history.expect import Invariant
 from failsim.history.verdict import Fate
-from failsim.scenario.command import Command, GroupVerb, OnGroup, Shell
+from failsim.scenario.command import Command, GroupVerb, OnGroup, RegistryRequest, Shell
 from failsim.scenario.document import compose
 from failsim.scenario.loader import loads
-from failsim.scenario.model import Do, Fault, FaultKind, May, Scenario
+from failsim.scenario.model import Do, Fault, FaultKind, May, Scenario, Script
+from failsim.scenario.side_effects import only_reads
 from failsim.scenario.times import format_time
 from failsim.scenario.written import write
 from msgspec.structs import replace
 
-RESTART = 300_000_000
+RESTART = 5 * MINUTE
 """A node is gone for so long when it restarts, microseconds."""
 
 
 def disturbed(scenario: Scenario, policy: Policy | None = None) -> Iterator[tuple[str, Scenario]]:
     """The scenario with each disturbance in place of its own `may:`, and what that is, in words.
 
-    A write may then be refused as well: whoever types it reads that, and types it again.
+    A command may then be rejected as well: whoever types it reads that, and types it again.
     """
     writes = {
         label: replace(each, fates=tuple(dict.fromkeys((*each.fates, Fate.REJECTED))))
         for label, each in scenario.expect.writes.items()
     }
-    expect = replace(scenario.expect, writes=writes)
+    expect = replace(scenario.expect, writes=writes, changes=scenario.expect.changes and Invariant.UNLESS_REJECTED)
     for what, act in _acts(scenario, policy):
         found = replace(scenario, may=(May(act=act),), expect=expect, text="", file="")
         yield what, found if not scenario.text else _written(scenario.text, found)
 
 
 def _written(text: str, scenario: Scenario) -> Scenario:
-    """The same by way of a text, which makes short tokens."""
+    """The same by way of a text, which makes short tokens. The steps keep their locations in the procedure."""
     document = compose(text.encode("utf-8", "surrogatepass"), "").data()
-    act = scenario.may[0].act
+    act, expect = scenario.may[0].act, scenario.expect
     if isinstance(act, Do):
         entry = {"do": act.commands[0].text}
     else:
@@ -51,26 +58,57 @@ def _written(text: str, scenario: Scenario) -> Scenario:
         entry = {name: value for name, value in named.items() if value is not None}
         if isinstance(act.lasts, int):
             entry["for"] = format_time(act.lasts)
-    stated = {label: [str(fate) for fate in each.fates] for label, each in scenario.expect.writes.items()}
-    document |= {"may": [entry], "expect": {**document.get("expect", {}), "writes": stated}}
-    return loads(write(document))
+    stated: dict[str, Any] = dict(document.get("expect", {}))
+    if expect.writes:
+        stated["writes"] = {label: [str(fate) for fate in each.fates] for label, each in expect.writes.items()}
+    if expect.changes is not None:
+        stated["changes"] = str(expect.changes)
+    return replace(loads(write(document | {"may": [entry], "expect": stated})), steps=scenario.steps)
 
 
 def _acts(scenario: Scenario, policy: Policy | None) -> Iterator[tuple[str, Fault | Do]]:
-    monitor = tell(scenario, policy=policy).monitor
-    written = [course.event for course in monitor.courses.values()]
     plan = scenario.cluster
-    covering = {name for event in written for name, _ in monitor.covering(event)}
-    resources = [name for name in plan.resources if name in covering]
-    groups = list(dict.fromkeys(plan.resources[name].group for name in resources))
-    nodes = dict.fromkeys((*map(plan.first_owner, groups), *(event.node for event in written if event.node)))
+    resources, nodes = _touched(scenario, tell(scenario, policy=policy))
     for node in nodes:
         yield f"{node} fails", Fault(FaultKind.CRASH, node=node)
         yield f"{node} restarts", Fault(FaultKind.CRASH, node=node, lasts=RESTART)
     for name in resources:
         yield f"{name} fails", Fault(FaultKind.FAIL, resource=name)
-    for group in groups:
+    for group in dict.fromkeys(plan.resources[name].group for name in resources):
         yield f"somebody moves {group}", Do((_move(plan, group),))
+
+
+def _touched(scenario: Scenario, told: Told) -> tuple[list[str], list[str]]:
+    """The resources and the nodes that the change could touch, first those that this run of it does."""
+    plan, monitor = scenario.cluster, told.monitor
+    written = [course.event for course in monitor.courses.values()]
+    covering = {name for event in written for name, _ in monitor.covering(event)}
+    resources = [name for name in plan.resources if name in covering]
+    groups = list(dict.fromkeys(plan.resources[name].group for name in resources))
+    last = max(monitor.commands, default=0)
+    moves = (each for each in told.history[:last] if isinstance(each, events.GroupOwner) and each.group in groups)
+    nodes = [*map(plan.first_owner, groups), *(each.node for each in written if each.node), *(m.owner for m in moves)]
+    if _may_do_more(scenario, {monitor.commands[event.command].step for event in written}):
+        text = "\n".join(step.act.text for step in scenario.steps if isinstance(step.act, Script)).lower()
+        checkpointed = {name for name, _ in monitor.listed}
+        resources += [name for name in plan.resources if name in checkpointed or name.lower() in text]
+        moved = {plan.resources[name].group for name in resources}
+        for name, each in plan.resources.items():
+            if each.group not in moved and each.group.lower() in text:
+                resources.append(name)
+                moved.add(each.group)
+        nodes += plan.nodes
+    return list(dict.fromkeys(resources)), list(dict.fromkeys(nodes))
+
+
+def _may_do_more(scenario: Scenario, writing: set[int]) -> bool:
+    """Whether another run could write where this one did not: a script can, and so can an edit that changed nothing."""
+    for number, step in enumerate(scenario.steps, 1):
+        commands = step.act.commands if isinstance(step.act, Do) and number not in writing else ()
+        edits = any(isinstance(each.request, RegistryRequest) and not only_reads(each) for each in commands)
+        if edits or isinstance(step.act, Script):
+            return True
+    return False
 
 
 def _move(plan: ClusterPlan, group: str) -> Command:

@@ -17,17 +17,18 @@ Never:    a proof that something happens: bounds that hold for two classes hold 
 from __future__ import annotations
 
 import heapq
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from operator import ge
 
 from failsim.driver.run import Run
+from failsim.explore.accounts import Accounts
 from failsim.explore.deaths import forget_failures, forget_flushes
 from failsim.explore.fingerprint import Bounds, Fingerprint, Times
 from failsim.explore.outcome import Outcome, outcome
 from failsim.explore.region import Region
 from failsim.explore.replay import monitor_of
 from failsim.explore.search import Mark, Open, Search
-from failsim.history.events import AnyEvent, PassedOver
+from failsim.judge.expectations import without_detail
 from failsim.judge.verdict import Verdict
 from msgspec import Struct
 
@@ -46,9 +47,7 @@ def aspects(come_to: Outcome) -> Iterator[Aspect]:
     yield "written", *(label for label, _, _ in come_to.writes)
     yield from (("anomaly", kind) for kind in come_to.anomalies)
     # An anomaly that was not expected is told with a version, which is another one wherever runs were joined.
-    yield from (
-        ("failure", *line.split(": ")[: 2 if line.startswith("anomalies: ") else None]) for line in come_to.failures
-    )
+    yield from (("failure", without_detail(line, come_to.anomalies)) for line in come_to.failures)
 
 
 class State(Struct):
@@ -88,7 +87,7 @@ def _are_tied(times: Times, bounds: Bounds) -> bool:
 class Joined(Search):
     """All that the runs of a search's scenario can come to, whatever the search has found of it.
 
-    `follow` it to its end. If there are `reasons` then, it is not all. `passed_over`: lines of scripts that were.
+    `follow` it to its end. If there are `reasons` then, it is not all. `accounts`: those of all its runs.
     """
 
     def __init__(self, search: Search) -> None:
@@ -101,7 +100,7 @@ class Joined(Search):
             hopes=search.hopes,
         )
         self.fingerprints = search.fingerprints
-        self.passed_over: dict[tuple[int, str], PassedOver] = {}
+        self.accounts = Accounts()
         self._states: dict[int, list[State]] = {}
         self._waiting: list[tuple[int, int, int, int, State]] = []
         self._leads: dict[int, set[int]] = {}
@@ -148,7 +147,7 @@ class Joined(Search):
         region = self.path.region
         forget_failures(run.world)
         forget_flushes(run.world)
-        self._note_lines(run.world.recorder.take())
+        run.world.recorder.take()  # no history is told, so none is kept
         found = self.fingerprints.of(run, region)
         self._leads.setdefault(self._here, set()).add(found.gist)
         if self.covers(found):
@@ -170,12 +169,10 @@ class Joined(Search):
         return len(run.world.done), later - self.path.region.zone.bound(0, start)
 
     def _ended(self, run: Run) -> None:
-        self._note_lines(run.end())
+        run.end()
         if run.missed:
             return  # a fault that comes after the end is none, and that run is there
         monitor = monitor_of(run.world)
         assert monitor.end is not None, "a run that is finished has ended"
+        self.accounts.add(monitor)
         self._comes.setdefault(self._here, set()).update(aspects(outcome(Verdict([monitor.end], monitor=monitor))))
-
-    def _note_lines(self, events: Iterable[AnyEvent]) -> None:
-        self.passed_over |= {(each.line, each.text): each for each in events if type(each) is PassedOver}

@@ -17,11 +17,13 @@ from typing import Any
 
 from failsim.checkpoint.policy import Policy
 from failsim.explore import openings
+from failsim.explore.accounts import Accounts, as_json, distinct, not_run
 from failsim.explore.outcome import Outcome, outcome
 from failsim.explore.region import Drawn
 from failsim.explore.search import AT_MOST, INTERRUPTED, Leaf, Progress, Search, left_over, uncollected
-from failsim.explore.tally import not_run
 from failsim.explore.zone import FAR, Zone
+from failsim.history.account import Entry
+from failsim.judge.result import decide
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from msgspec import Struct
@@ -121,6 +123,7 @@ class LossMap(Struct, frozen=True, kw_only=True):
     left: tuple[str, ...]
     failures: tuple[str, ...] = ()
     interrupted: bool = False
+    unresolved: tuple[Entry, ...] = ()
 
     @property
     def complete(self) -> bool:
@@ -130,7 +133,7 @@ class LossMap(Struct, frozen=True, kw_only=True):
     @property
     def passed(self) -> bool | None:
         """Whether every expectation holds in every schedule; None where that is not decided."""
-        return False if self.failures else True if self.complete else None
+        return decide(failures=self.failures, unresolved=self.unresolved, incomplete=not self.complete)
 
     def fates(self, first: int, second: int = 0) -> set[Fates]:
         """What becomes of the writes where the windows are these; several, where something else decides."""
@@ -160,6 +163,7 @@ class LossMap(Struct, frozen=True, kw_only=True):
             "failures": list(self.failures),
             "windows": {name: _seconds(bounds) for name, bounds in self.windows},
             "regions": [self._region(part) for part in self.parts],
+            **as_json(passed_over=self.unresolved),
         }
 
     def _region(self, part: Part) -> dict[str, Any]:
@@ -211,15 +215,18 @@ def loss_map(
     if not drawing.pieces and not interrupted:
         raise MapError(f"no schedule draws {' and '.join(names)}; {_those(drawing.drawn)}")
     drawing.end_with_runs()
+    unfinished = left_over(search.left, search.reasons, at_most, INTERRUPTED if interrupted else None)
+    unresolved = distinct(drawing.accounts.unresolved)
     return LossMap(
         scenario=scenario,
         windows=tuple(zip(names, drawing.bounds, strict=False)),
         parts=tuple(Part(fates, piece) for fates, pieces in drawing.pieces.items() for piece in pieces),
         summed=drawing.summed,
         schedules=drawing.schedules,
-        left=(*left_over(search.left, search.reasons, at_most, INTERRUPTED if interrupted else None), *drawing.not_run),
+        left=(*unfinished, *map(not_run, unresolved)),
         failures=tuple(drawing.failing),
         interrupted=interrupted,
+        unresolved=unresolved,
     )
 
 
@@ -229,7 +236,7 @@ def _draw(drawing: _Drawing, search: Search, at_most: int, progress: Progress | 
     for leaf in search:
         come_to = Outcome(failures=(leaf.broken,)) if leaf.broken else outcome(Verdict(leaf.history()))
         drawing.failing |= dict.fromkeys(come_to.failures)
-        drawing.not_run |= dict.fromkeys(not_run(leaf.events))
+        drawing.accounts.add(leaf.monitor)
         drawing.add(leaf, tuple((label, "+".join(fates)) for label, fates, _ in come_to.writes))
         if progress is not None:
             progress(drawing.schedules, search.left)
@@ -270,7 +277,7 @@ class _Drawing:
         self.schedules = 0
         self.drawn: dict[str, None] = {}
         self.failing: dict[str, None] = {}
-        self.not_run: dict[str, None] = {}
+        self.accounts = Accounts()
         self._latest: dict[str, int] = {}
 
     def end_with_runs(self) -> None:

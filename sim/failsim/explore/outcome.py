@@ -12,6 +12,7 @@ import msgspec
 from failsim.checkpoint.policy import Policy
 from failsim.explore.guided import guided
 from failsim.explore.replay import Told, tell, token
+from failsim.history.account import Entry
 from failsim.history.verdict import Cause, Fate
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
@@ -28,13 +29,15 @@ class Outcome(msgspec.Struct, frozen=True, array_like=True):
 class Batch(msgspec.Struct, frozen=True, array_like=True):
     """What the seeds from `first` on came to: the number of its outcome in `outcomes` for each.
 
-    `undecided`: the lines that scripts passed over, each with the first seed; None in folders that did not keep them.
+    `unresolved`: the unresolved commands, each with the first seed; None in folders that did not keep them.
+    `undecided` is unused, and holds its place in the records of older folders.
     """
 
     first: int
     outcomes: tuple[Outcome, ...]
     seeds: tuple[int, ...]
     undecided: tuple[tuple[str, int], ...] | None = None
+    unresolved: tuple[tuple[Entry, int], ...] | None = None
 
     @property
     def end(self) -> int:
@@ -76,12 +79,12 @@ class Work(msgspec.Struct, frozen=True):
         """What the run of a seed comes to."""
         return self.judged(seed)[0]
 
-    def judged(self, seed: int) -> tuple[Outcome, tuple[str, ...]]:
-        """The same, and the lines that it passed over."""
+    def judged(self, seed: int) -> tuple[Outcome, tuple[Entry, ...]]:
+        """The same, and its unresolved commands."""
         try:
             told = self.told(seed)
             verdict = Verdict(told.history, monitor=told.monitor)
-            return outcome(verdict), verdict.undecided if self.scenario.scripted else ()
+            return outcome(verdict), verdict.unresolved if self.scenario.scripted else ()
         except AssertionError as broken:
             return Outcome(failures=(f"failsim broke a rule of its own, please report it: {broken}",)), ()
 
@@ -100,11 +103,11 @@ def outcome(verdict: Verdict) -> Outcome:
 def run_batch(work: Work, first: int, end: int) -> Batch:
     """Run the seeds from `first` up to `end`; what any executor is given to do."""
     numbers: dict[Outcome, int] = {}
-    undecided: dict[str, int] = {}
+    unresolved: dict[Entry, int] = {}
     seeds = []
     for seed in range(first, end):
-        come_to, lines = work.judged(seed)
+        come_to, entries = work.judged(seed)
         seeds.append(numbers.setdefault(come_to, len(numbers)))
-        for line in lines:
-            undecided.setdefault(line, seed)
-    return Batch(first, tuple(numbers), tuple(seeds), tuple(undecided.items()))
+        for entry in entries:
+            unresolved.setdefault(entry, seed)
+    return Batch(first, tuple(numbers), tuple(seeds), unresolved=tuple(unresolved.items()))

@@ -12,6 +12,7 @@ from functools import cache
 from typing import Any, get_args, get_type_hints
 
 import msgspec
+from failsim.history.expect import Expect
 from failsim.history.lines import plain_tree, tree_of
 from failsim.registry import KeyPath, KeyTree
 from failsim.scenario.document import ScenarioError
@@ -73,7 +74,10 @@ def _packed(value: Any) -> Any:
             return ["set", *sorted(_packed(each) for each in value)]
         case msgspec.Struct():
             assert _types().get(type(value).__name__) is type(value), f"{type(value).__name__} is no type of a scenario"
-            return ["of", type(value).__name__, *(_packed(getattr(value, name)) for name in value.__struct_fields__)]
+            fields = msgspec.structs.astuple(value)
+            if isinstance(value, Expect) and value.changes is None:  # a later addition: other tokens keep their bytes
+                fields = fields[:-1]
+            return ["of", type(value).__name__, *map(_packed, fields)]
     raise TypeError(f"a scenario does not hold {value!r}")
 
 

@@ -66,7 +66,7 @@ class Record:
         self._check(heading, lines[0], former)
         for line in lines[1:]:
             batch = _batch(line)
-            if batch is None or (scripted and batch.undecided is None):
+            if batch is None or (scripted and batch.unresolved is None):
                 continue
             if not any(_overlap(batch, other) for other in self.batches):
                 self.batches.append(batch)

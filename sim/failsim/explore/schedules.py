@@ -19,7 +19,7 @@ from failsim.explore.joined import START, Aspect, Joined, aspects
 from failsim.explore.outcome import Outcome, outcome
 from failsim.explore.replay import Told, tell
 from failsim.explore.search import ALL, USUAL, Leaf, Progress, Reduction, Search, uncollected
-from failsim.explore.tally import Found, Tally, Witness, not_run
+from failsim.explore.tally import Found, Tally, Witness
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from msgspec import Struct
@@ -131,7 +131,7 @@ class Part(Struct):
 def take_sole(part: Part, told: Told, progress: Progress | None, news: News | None) -> None:
     """Count the run of a scenario that leaves nothing open: there is no other."""
     come_to = outcome(Verdict(told.history, monitor=told.monitor))
-    part.tally.not_run |= dict.fromkeys(not_run(told.history))
+    part.tally.accounts.add(told.monitor)
     part.tally.count(come_to, Found(1, Witness.of({}, told.history), 0))
     part.beyond = []
     if news is not None:
@@ -188,7 +188,7 @@ def _join(work: Work, search: Search, part: Part, progress: Progress | None) -> 
         working(left)
     if joined.reasons:
         return None
-    part.tally.not_run |= dict.fromkeys(not_run(joined.passed_over.values()))
+    part.tally.accounts.merge(joined.accounts)
     outcomes, shortest = joined.outcomes(), part.tally.shortest
     there_is = outcomes[START]
 
@@ -235,6 +235,7 @@ def _show(work: Work, tally: Tally, choices: dict[str, int], least: int) -> None
     """Count the run of these choices, if it comes to what no schedule has shown."""
     told = work.run(choices)
     come_to = outcome(Verdict(told.history, monitor=told.monitor))
+    tally.accounts.add(told.monitor)
     if not tally.shortest.keys() >= set(aspects(come_to)):
         tally.count(come_to, Found(1, Witness.of(choices, told.history), least))
 

@@ -18,14 +18,17 @@ from typing import Any
 
 import msgspec
 from failsim.checkpoint.policy import Policy
+from failsim.explore.accounts import as_json, distinct, not_run
 from failsim.explore.executors import cores, processes
 from failsim.explore.interval import interval
 from failsim.explore.outcome import Batch, Outcome, Work, run_batch
 from failsim.explore.record import Heading, Record
 from failsim.explore.votes import may_be_drawn
+from failsim.history.account import Entry
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
 from failsim.history.lines import digest
+from failsim.judge.result import decide
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import quiet_end
 
@@ -86,7 +89,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
     """What N seeds came to. `failures`: each expectation that did not hold in every run.
 
     `guided`: the shares are those of guided draws, no estimate of how often something happens. `left`: the lines
-    that scripts passed over in any run.
+    that scripts passed over in any run; `unresolved`: the same as data.
     """
 
     scenario: Scenario
@@ -96,6 +99,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
     anomalies: dict[str, Share]
     failing: dict[str, Share]
     left: tuple[str, ...] = ()
+    unresolved: tuple[Entry, ...] = ()
 
     @property
     def failures(self) -> tuple[str, ...]:
@@ -108,7 +112,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def passed(self) -> bool | None:
         """Whether every expectation held in every run; None where none failed, but a line was passed over."""
-        return False if self.failing else None if self.left else True
+        return decide(failures=self.failing, unresolved=self.left)
 
     def to_json(self) -> dict[str, Any]:
         """The document of `failsim sweep --json`."""
@@ -121,6 +125,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
             "passed": self.passed,
             "failures": list(self.failures),
             **({"left": list(self.left)} if self.left else {}),
+            **as_json(passed_over=self.unresolved),
             "writes": {
                 label: {"fates": self._shares(swept.fates), "causes": self._shares(swept.causes)}
                 for label, swept in self.writes.items()
@@ -250,6 +255,7 @@ def _swept(work: Work, seeds: int, batches: list[Batch]) -> Sweep:
     assert sum(counts.values()) == seeds, f"{sum(counts.values())} of {seeds} seeds were counted"
     counted = _Counted(work, dict(sorted(counts.items(), key=lambda each: firsts[each[0]])), firsts)
     labels = dict.fromkeys(label for outcome in counted.counts for label, _, _ in outcome.writes)
+    unresolved = _unresolved(batches, seeds)
     return Sweep(
         scenario=work.scenario,
         seeds=seeds,
@@ -260,17 +266,18 @@ def _swept(work: Work, seeds: int, batches: list[Batch]) -> Sweep:
         },
         anomalies=counted.shares(lambda outcome: outcome.anomalies),
         failing=counted.shares(lambda outcome: outcome.failures),
-        left=_left(batches, seeds),
+        left=tuple(f"{not_run(entry)}, first with seed {seed}" for entry, seed in unresolved.items()),
+        unresolved=tuple(unresolved),
     )
 
 
-def _left(batches: list[Batch], seeds: int) -> tuple[str, ...]:
-    """The lines that were passed over, in the order in which the seeds meet them."""
-    first: dict[str, int] = {}
+def _unresolved(batches: list[Batch], seeds: int) -> dict[Entry, int]:
+    """The unresolved commands, each with the first seed that has it, in that order."""
+    first: dict[Entry, int] = {}
     for batch in sorted(batches, key=lambda each: each.first):
-        for line, seed in batch.undecided or ():
-            first.setdefault(line, seed)
-    return tuple(f"{line}, first with seed {seed}" for line, seed in first.items() if seed < seeds)
+        for entry, seed in batch.unresolved or ():
+            first.setdefault(entry, seed)
+    return {entry: first[entry] for entry in distinct(first) if first[entry] < seeds}
 
 
 class _Counted:

@@ -5,14 +5,13 @@ Holds:    a schedule that is shown is the shortest of those that were counted, a
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
-
+from failsim.explore.accounts import Accounts
 from failsim.explore.joined import Aspect, aspects
 from failsim.explore.outcome import Outcome
 from failsim.explore.region import things
 from failsim.explore.search import Leaf
-from failsim.history.events import AnyEvent, PassedOver
-from msgspec import Struct
+from failsim.history.events import AnyEvent
+from msgspec import Struct, field
 
 
 class Witness(Struct, frozen=True):
@@ -44,12 +43,12 @@ class Found(Struct):
 class Tally(Struct):
     """What the schedules so far came to.
 
-    `not_run`: lines of scripts that were passed over in any of them, in words. `shortest`: the fewest departures to
+    `accounts`: the unresolved commands of any of them, and other entries. `shortest`: the fewest departures to
     each aspect of an outcome. `hasty`: ways were left out that lead to nothing new, but may be shorter.
     """
 
     found: dict[Outcome, Found] = {}
-    not_run: dict[str, None] = {}
+    accounts: Accounts = field(default_factory=Accounts)
     shortest: dict[Aspect, int] = {}
     hasty: bool = False
 
@@ -59,7 +58,7 @@ class Tally(Struct):
 
     def add(self, leaf: Leaf) -> None:
         """Count one more schedule."""
-        self.not_run |= dict.fromkeys(not_run(leaf.events))
+        self.accounts.add(leaf.monitor)
         come_to, least = leaf.outcome(), leaf.region.departures
         known = self.found.get(come_to)
         if known is not None and (least, len(leaf.events)) > known.witness.rank[:2]:
@@ -70,7 +69,7 @@ class Tally(Struct):
 
     def merge(self, other: Tally) -> None:
         """Count the schedules of another part of the search as well."""
-        self.not_run |= other.not_run
+        self.accounts.merge(other.accounts)
         for come_to, found in other.found.items():
             self.count(come_to, found)
 
@@ -87,10 +86,3 @@ class Tally(Struct):
         known.least = min(known.least, found.least)
         if found.witness.rank < known.witness.rank:
             known.witness = found.witness
-
-
-def not_run(history: Iterable[AnyEvent]) -> Iterator[str]:
-    """The lines that a script has passed over; what they would have changed is not known, so nothing is proved."""
-    for event in history:
-        if isinstance(event, PassedOver):
-            yield f"line {event.line} was not run: {event.text} ({event.why})"

@@ -132,6 +132,7 @@ class Command(Event, frozen=True, kw_only=True, tag="command"):
     """A command was typed (or an application did its work); `step` counts the scenario's steps from 1.
 
     Commands of one step are one transaction. `status` is the exit status, 0 for success.
+    `is_change`: the command belongs to a procedure (`expect.changes`) and does more than read.
     """
 
     text: str
@@ -141,6 +142,7 @@ class Command(Event, frozen=True, kw_only=True, tag="command"):
     status: int
     error: ErrorCode | None
     output: str
+    is_change: bool = False
 
 
 class Completed(Event, frozen=True, kw_only=True, tag="completed"):

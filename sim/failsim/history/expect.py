@@ -2,9 +2,22 @@
 
 from __future__ import annotations
 
+from enum import StrEnum
+
 import msgspec
 from failsim.history.verdict import AnomalyKind, Cause, Fate
 from failsim.registry import KeyPath, Value
+
+
+class Invariant(StrEnum):
+    """What a procedure requires of all its changes, in every run.
+
+    `survive`: every write survives, and no command that changes something is rejected.
+    `survive-unless-rejected`: the same, but commands may be rejected, because whoever runs them sees the error.
+    """
+
+    SURVIVE = "survive"
+    UNLESS_REJECTED = "survive-unless-rejected"
 
 
 class ExpectedWrite(msgspec.Struct, frozen=True):
@@ -43,8 +56,13 @@ class Expect(msgspec.Struct, frozen=True, kw_only=True):
     registry: tuple[ExpectedValue, ...] = ()
     events: tuple[int, ...] | None = None
     anomalies: tuple[AnomalyKind, ...] | None = None
+    changes: Invariant | None = None
 
     @property
     def stated(self) -> bool:
         """Whether anything is expected: where nothing is, a run that fails nothing shows nothing."""
         return self != Expect()
+
+
+PROCEDURE = Expect(changes=Invariant.SURVIVE)
+"""What every procedure expects. In a scenario file it is `expect: {changes: survive}`."""

@@ -108,6 +108,7 @@ class Ledger:
     """What stands where. `take` is its only door: it reads an event and fills in what only a ledger knows."""
 
     def __init__(self, begin: Begin) -> None:
+        self.begin = begin
         self.nodes = {node: Place(tree) for node, tree in begin.registry.items()}
         self.setup = dict(begin.registry)
         self.flushed = {node: place.copy() for node, place in self.nodes.items()}

@@ -21,7 +21,7 @@ _KINDS: dict[str, type[AnyEvent]] = {str(kind.__struct_config__.tag): kind for k
 WRITES = ("writes", "undone", "replaced")
 """Fields that are numbers of writes, of which there may be thousands in each event."""
 
-ONLY_IF_SAID = ("nodes", "logged", "loaded", "image_left", "assumed")
+ONLY_IF_SAID = ("nodes", "logged", "loaded", "image_left", "assumed", "is_change")
 """Fields that most events have no use for: left out where they say nothing."""
 _FORMS = {
     kind: (tag, tuple(name for name in kind.__struct_fields__ if name not in ("id", "at", "node", "because")))
@@ -71,6 +71,8 @@ def plain(event: AnyEvent, only: Iterable[str] | None = None) -> dict[str, Any]:
         value = getattr(event, name)
         if value or name not in ONLY_IF_SAID:
             fields[name] = value if type(value) in _PLAIN else list(value) if name in WRITES else _plain(value)
+    if type(event) is events.Begin and event.expect.changes is None:
+        fields.get("expect", {}).pop("changes", None)  # a later addition: other histories keep their bytes
     if type(event) is events.EventLog:
         fields["stamp"] = event.stamp / 1_000_000
     if isinstance(event, _UPDATES) and event.nodes is not None:

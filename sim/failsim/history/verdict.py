@@ -21,6 +21,11 @@ class Fate(StrEnum):
     UNKNOWN = "unknown"
     REJECTED = "rejected"
 
+    @property
+    def survives(self) -> bool:
+        """Whether no failover undoes the write. A procedure asks for more: see `WriteVerdict.survives`."""
+        return self in (Fate.KEPT, Fate.SUPERSEDED)
+
 
 class Cause(StrEnum):
     """Why a write was lost, is stranded, or may be; in the order in which they are tried."""

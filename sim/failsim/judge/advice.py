@@ -278,7 +278,8 @@ def going_on(reading: Reading, write: int, commands: Sequence[str]) -> str:
     left = f"{' and '.join(stopped)} {'is' if len(stopped) == 1 else 'are'} offline then, as before"
     if following is None:
         return left
-    line = following.label if (following.label or "").startswith("line ") else f"'{following.label or following.text}'"
+    in_procedure = reading.begin.expect.changes is not None  # whose labels are its lines
+    line = following.label if in_procedure and following.label else f"'{following.label or following.text}'"
     return f"{left}: go on with {line}"
 
 

@@ -15,6 +15,8 @@ from itertools import chain
 
 import msgspec
 from failsim.history import events
+from failsim.history.account import Status
+from failsim.history.expect import Invariant
 from failsim.history.ledger import Image, Place, cell
 from failsim.judge.anomalies import group_of, torn
 from failsim.judge.course import ONLINE, PENDING, Course
@@ -47,7 +49,26 @@ def key(monitor: Monitor, ahead: Ahead = ANYTHING) -> object:
     courses = sorted(
         [(each.name, _made(monitor, each), _came(monitor, each, ahead)) for each in monitor.courses.values()]
     )
-    return tuple(courses), _cluster(monitor), _stands(monitor, names, ahead), _amiss(monitor, names, ahead)
+    found = tuple(courses), _cluster(monitor), _stands(monitor, names, ahead), _amiss(monitor, names, ahead)
+    return *found, _account(monitor), _procedure(monitor, names)
+
+
+def _account(monitor: Monitor) -> object:
+    """The entries that hold for a check if any run has them. Commands that were not reached would only split states."""
+    return frozenset([entry for entry in monitor.account if entry.status is not Status.NOT_REACHED])
+
+
+def _procedure(monitor: Monitor, names: Names) -> object:
+    """What only `expect.changes` asks for: rejected commands, and which writes no save has secured yet."""
+    invariant = monitor.begin.expect.changes
+    if invariant is None:
+        return None
+    rejected = monitor.rejected_changes() if invariant is Invariant.SURVIVE else ()
+    return (
+        frozenset([(command.label, command.text, error) for command, error in rejected]),
+        frozenset([(each.name, each.secured) for each in monitor.courses.values()]),
+        frozenset([(names[write], names[each]) for write, replaced in monitor.replaces.items() for each in replaced]),
+    )
 
 
 # --- the writes ---------------------------------------------------------------------------------------------------

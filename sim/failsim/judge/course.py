@@ -11,6 +11,8 @@ from collections.abc import Mapping
 
 import msgspec
 from failsim.history import events
+from failsim.history.ledger import Cell, Image, cell
+from failsim.registry import KeyPath, physical
 
 ONLINE = "Online"
 OFFLINE = "Offline"
@@ -25,10 +27,25 @@ QUORUM = ""
 Situation = tuple[str, str]
 """A resource's state, and the owner of its group."""
 
+Content = tuple[Cell, object]
+"""A value or key, and the data that a write leaves there."""
+
 
 def data_of(event: events.Write) -> object:
     """What is there after the write: the value (None: absent), or for a key whether it is there."""
     return event.change is not events.Change.DELETE if event.value is None else event.data
+
+
+def has_data(image: Image, key: KeyPath, event: events.Write) -> bool:
+    """Whether this image of the checkpointed key has the data that the write left."""
+    tree = image.tree.at(event.key.below(physical(key)))
+    held = (tree is not None) if event.value is None else None if tree is None else tree.value(event.value)
+    return held == data_of(event)
+
+
+def content_of(event: events.Write) -> Content:
+    """What a write changes and to what; equal for the same edit on two nodes."""
+    return cell(event.key, event.value), data_of(event)
 
 
 class Course(msgspec.Struct, frozen=True, kw_only=True):
@@ -41,6 +58,7 @@ class Course(msgspec.Struct, frozen=True, kw_only=True):
     before any save held it. `failed`: the save that would have held it. `unread`: saves, one of each resource that was
     online there, that could not read the key. `damaged`: the image that held it. `unrestored`: a restore of such
     an image that failed. `displaced`: a save without it took the place of one that held it, or began a checkpoint anew.
+    `secured`, in a procedure only: the resources that saved it, or would have if no later write had replaced it.
     """
 
     event: events.Write
@@ -59,6 +77,7 @@ class Course(msgspec.Struct, frozen=True, kw_only=True):
     displaced: events.Saved | events.DatabaseSaved | None = None
     undone: Undoing | None = None
     replaced: events.Write | None = None
+    secured: frozenset[str] = frozenset()
 
     @property
     def ended(self) -> bool:

@@ -2,75 +2,157 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
+from enum import StrEnum
 
-from failsim.history.expect import ExpectedValue
-from failsim.history.verdict import Cause, Fate
+from failsim.history.account import Location
+from failsim.history.events import Command, ErrorCode
+from failsim.history.expect import ExpectedValue, Invariant
+from failsim.history.verdict import Fate
 from failsim.judge.anomalies import Anomaly
+from failsim.judge.judged import Judged
 from failsim.judge.monitor import Monitor
 from failsim.registry import Value, as_typed
+from msgspec import Struct
 
-Fates = dict[str, tuple[tuple[Fate, Cause | None], ...]]
+MASKED = "superseded by a later change, but it would not have been kept otherwise"
 
 
-def failures(monitor: Monitor, fates: Fates, found: tuple[Anomaly, ...]) -> tuple[str, ...]:
+class Subject(StrEnum):
+    """What a failure is about: a key of `expect:`, a rejected command, or a step that did not complete."""
+
+    STEPS = "steps"
+    WRITES = "writes"
+    COMMANDS = "commands"
+    RESOURCES = "resources"
+    REGISTRY = "registry"
+    EVENTS = "events"
+    ANOMALIES = "anomalies"
+
+
+class Failure(Struct, frozen=True):
+    """One expectation that does not hold. `name`: the label, resource or node that it is about, if any.
+
+    `location`: where the command is written; None if there is no command, or the history was read from a file.
+    `write`: the id of the write that fails it, if one does.
+    """
+
+    subject: Subject
+    name: str
+    why: str
+    location: Location | None = None
+    write: int | None = None
+
+    def __str__(self) -> str:
+        subject = "" if self.subject is Subject.STEPS else self.subject
+        return ": ".join(filter(None, (subject, self.name, self.why)))
+
+
+Judge = Callable[[int], Judged]
+
+
+def failures(monitor: Monitor, judged: Judge, found: tuple[Anomaly, ...]) -> tuple[Failure, ...]:
     """Every expectation that does not hold, and every step that was not run."""
     left = () if monitor.end is None else monitor.end.unfinished
-    unfinished = [f"{step} never completed, or was never run because of one that did not" for step in left]
-    return (
-        *unfinished,
-        *_writes(monitor, fates),
+    never = "never completed, or was never run because of one that did not"
+    failed = (
+        *(Failure(Subject.STEPS, "", f"{step} {never}") for step in left),
+        *_writes(monitor, judged),
+        *_changes(monitor, judged),
+        *_commands(monitor, judged),
         *_resources(monitor),
         *_registry(monitor),
-        *_events(monitor),
-        *_anomalies(monitor, found),
+        *(Failure(Subject.EVENTS, "", why) for why in _events(monitor)),
+        *(Failure(Subject.ANOMALIES, "", why) for why in _anomalies(monitor, found)),
     )
+    return tuple(dict.fromkeys(failed))
 
 
-def _writes(monitor: Monitor, fates: Fates) -> Iterator[str]:
-    for label, expected in monitor.begin.expect.writes.items():
+def _of_write(monitor: Monitor, label: str, write: int, why: str) -> Failure:
+    return Failure(Subject.WRITES, label, why, monitor.locations.get(monitor.courses[write].event.command), write)
+
+
+def _writes(monitor: Monitor, judged: Judge) -> Iterator[Failure]:
+    expect = monitor.begin.expect
+    made = monitor.by_label() if expect.writes else {}
+    for label, expected in expect.writes.items():
         wanted = " or ".join(expected.fates)
-        if label not in fates:
-            yield f"writes: {label}: expected {wanted}; {_no_write(monitor, label)}"
-            continue
-        for fate, cause in fates[label]:
+        if label not in made:
+            yield Failure(Subject.WRITES, label, f"expected {wanted}; {_no_write(monitor, label)}")
+        for write in made.get(label, ()):
+            fate, cause = judged(write).fate, judged(write).cause
             if fate not in expected.fates:
-                yield f"writes: {label}: expected {wanted}, found {fate}{f' ({cause})' if cause else ''}"
-                break
-            if cause is not None and expected.causes and cause not in expected.causes:
-                yield f"writes: {label}: expected {fate} by {' or '.join(expected.causes)}, found {fate} by {cause}"
-                break
+                why = f"expected {wanted}, found {_found(judged(write))}"
+            elif cause is not None and expected.causes and cause not in expected.causes:
+                why = f"expected {fate} by {' or '.join(expected.causes)}, found {fate} by {cause}"
+            else:
+                continue
+            yield _of_write(monitor, label, write, why)
+            break
+
+
+def _changes(monitor: Monitor, judged: Judge) -> Iterable[Failure]:
+    """The first write of each label that breaks the invariant of a procedure."""
+    invariant = monitor.begin.expect.changes
+    failed: dict[str, Failure] = {}
+    for write, course in monitor.courses.items() if invariant is not None else ():
+        command, found = monitor.commands[course.event.command], judged(write)
+        label = command.label or f"step {command.step}"
+        tolerated = found.fate is Fate.REJECTED and invariant is Invariant.UNLESS_REJECTED
+        if not (found.survives or tolerated or label in failed):
+            why = MASKED if found.masked else f"expected kept or superseded, found {_found(found)}"
+            failed[label] = _of_write(monitor, label, write, why)
+    return failed.values()
+
+
+def _commands(monitor: Monitor, judged: Judge) -> Iterator[Failure]:
+    """The rejected commands of a procedure, except those that a rejected write already shows."""
+    failed = monitor.rejected_changes() if monitor.begin.expect.changes is Invariant.SURVIVE else []
+    courses = monitor.courses.items() if failed else ()
+    shown = {course.event.command for write, course in courses if judged(write).fate is Fate.REJECTED}
+    for command, error in failed:
+        if command.id not in shown:
+            why = _failed(command, error)
+            yield Failure(Subject.COMMANDS, command.label or "", why, monitor.locations.get(command.id))
+
+
+def _found(judged: Judged) -> str:
+    return f"{judged.fate} ({judged.cause})" if judged.cause else judged.fate
+
+
+def _failed(command: Command, error: ErrorCode) -> str:
+    return f"its command failed with {error.name} ({error.number}): {command.text}"
 
 
 def _no_write(monitor: Monitor, label: str) -> str:
     """Why a step made no write, as far as its commands say."""
     for number, command in monitor.commands.items():
         if command.label == label and number in monitor.refused:
-            error = monitor.refused[number]
-            return f"its command failed with {error.name} ({error.number}): {command.text}"
+            return _failed(command, monitor.refused[number])
     return "its step made no write"
 
 
-def _resources(monitor: Monitor) -> Iterator[str]:
+def _resources(monitor: Monitor) -> Iterator[Failure]:
     for name, expected in monitor.begin.expect.resources.items():
         if name not in monitor.resources or name in monitor.deleted:
-            yield f"resources: {name}: expected {expected.state or f'on {expected.node}'}, found no such resource"
+            wanted = expected.state or f"on {expected.node}"
+            yield Failure(Subject.RESOURCES, name, f"expected {wanted}, found no such resource")
             continue
         state, node = monitor.around[name]
         if expected.state is not None and state != expected.state:
-            yield f"resources: {name}: expected {expected.state}, found {state}"
+            yield Failure(Subject.RESOURCES, name, f"expected {expected.state}, found {state}")
         if expected.node is not None and node != expected.node:
-            yield f"resources: {name}: expected on {expected.node}, found on {node}"
+            yield Failure(Subject.RESOURCES, name, f"expected on {expected.node}, found on {node}")
 
 
-def _registry(monitor: Monitor) -> Iterator[str]:
+def _registry(monitor: Monitor) -> Iterator[Failure]:
     for expected in monitor.begin.expect.registry:
         place = monitor.place_of(expected.node, expected.key)
         found = place.value_at(expected.key, expected.name)
         if not _is(expected, found):
             name = "" if expected.name is None else f"\\{expected.name or '(default)'}"
-            where = f"{expected.node}: {as_typed(expected.key)}{name}"
-            yield f"registry: {where}: expected {_wanted(expected)}, found {_shown(found)}"
+            why = f"{as_typed(expected.key)}{name}: expected {_wanted(expected)}, found {_shown(found)}"
+            yield Failure(Subject.REGISTRY, expected.node, why)
 
 
 def _is(expected: ExpectedValue, found: object) -> bool:
@@ -111,9 +193,9 @@ def _events(monitor: Monitor) -> Iterator[str]:
     missing = sorted(set(expected) - found)
     if missing:
         seen = ", ".join(map(str, sorted(found))) or "none"
-        yield f"events: expected {', '.join(map(str, missing))}, found {seen}"
+        yield f"expected {', '.join(map(str, missing))}, found {seen}"
     if not expected and found:
-        yield f"events: expected none, found {', '.join(map(str, sorted(found)))}"
+        yield f"expected none, found {', '.join(map(str, sorted(found)))}"
 
 
 def _anomalies(monitor: Monitor, found: tuple[Anomaly, ...]) -> Iterator[str]:
@@ -122,7 +204,16 @@ def _anomalies(monitor: Monitor, found: tuple[Anomaly, ...]) -> Iterator[str]:
         return
     kinds = {each.kind for each in found}
     for kind in sorted(set(expected) - kinds):
-        yield f"anomalies: expected {kind}, found {', '.join(sorted(kinds)) or 'none'}"
+        yield f"expected {kind}, found {', '.join(sorted(kinds)) or 'none'}"
     for kind in sorted(kinds - set(expected)):
         detail = next(each.detail for each in found if each.kind is kind)
-        yield f"anomalies: unexpected {kind}: {detail}"
+        yield f"unexpected {kind}: {detail}"
+
+
+def without_detail(failure: str, anomalies: Iterable[str]) -> str:
+    """A failure's line without the detail of an unexpected anomaly, which names a checkpoint's version.
+
+    It works on the line because sweep folders store failures as lines.
+    """
+    heads = (str(Failure(Subject.ANOMALIES, "", f"unexpected {kind}")) for kind in anomalies)
+    return next((head for head in heads if failure.startswith(head)), failure)

@@ -10,14 +10,13 @@ from collections.abc import Callable
 
 import msgspec
 from failsim.history import events
-from failsim.history.ledger import Image, Ledger, cell
+from failsim.history.ledger import Ledger, cell
 from failsim.history.verdict import Cause, Fate
-from failsim.judge.course import ONLINE, PENDING, Course, data_of
-from failsim.judge.everywhere import is_everywhere
+from failsim.judge.course import ONLINE, PENDING, Content, Course, content_of, data_of, has_data
+from failsim.judge.everywhere import is_everywhere, lacking
 from failsim.judge.judged import Judged
 from failsim.judge.monitor import Checkpoint, Monitor
 from failsim.judge.of_database import of_database
-from failsim.registry import physical
 
 
 def judge(monitor: Monitor, write: int) -> Judged:
@@ -34,10 +33,14 @@ def judge(monitor: Monitor, write: int) -> Judged:
         return Judged(Fate.KEPT if is_everywhere(monitor, event) else Fate.UNPROTECTED)
     resource = deciding(course, covering)
     listed = [place for place in covering if monitor.listed[place].left is None]
-    if any(holds(monitor, monitor, event, place) for place in listed):
+    holder, others = holding(monitor, monitor, event, listed)
+    if holder is not None and not others:
         return Judged(Fate.KEPT, resource=resource)
     if course.replaced is not None:
-        return Judged(Fate.SUPERSEDED, resource=resource)
+        masked = monitor.begin.expect.changes is not None and not _would_be_kept(monitor, course, listed)
+        return Judged(Fate.SUPERSEDED, resource=resource, masked=masked)
+    if holder is not None:
+        return _partly_held(monitor, course, holder, others)
     if course.undone is not None:
         return Judged(Fate.LOST, cause_of(monitor, course, resource), resource)
     if event.write in monitor.doubted:
@@ -51,12 +54,60 @@ def judge(monitor: Monitor, write: int) -> Judged:
     return Judged(Fate.STRANDED, cause_of(monitor, course, resource), resource)
 
 
+def _would_be_kept(monitor: Monitor, course: Course, listed: list[Checkpoint]) -> bool:
+    """Whether a superseded write would have been kept otherwise: by itself, or by the same edit on other nodes."""
+    event = course.event
+    if not listed:
+        content = content_of(event)
+        made = {each.event.node for each in monitor.courses.values() if _makes(each.event, content)}
+        return made.issuperset(lacking(monitor, event))
+    elsewhere = {name for name, node in monitor.secured.get(content_of(event), ()) if node != event.node}
+    return all(name in course.secured or name in elsewhere for name, _ in listed)
+
+
+def _makes(event: events.Write, content: Content) -> bool:
+    return not event.rejected and content_of(event) == content
+
+
+def _partly_held(monitor: Monitor, course: Course, holder: str, others: list[Checkpoint]) -> Judged:
+    """The fate of a write that one checkpoint holds, while these others, which also cover it, do not."""
+    event = course.event
+    assert event.node is not None
+    away = [place for place in others if course.ended or not _hosts(monitor, place[0], event.node)]
+    if not away:
+        return Judged(Fate.PENDING, resource=others[0][0])
+    certain = [place for place in away if not _may_hold(monitor, event, place)]
+    if not certain:
+        return Judged(Fate.UNKNOWN, Cause.SHARED_KEY, away[0][0])
+    fate = Fate.LOST if isinstance(course.undone, events.Restored) else Fate.STRANDED
+    return Judged(fate, Cause.SHARED_KEY, certain[0][0], held_by=holder)
+
+
 def deciding(course: Course, covering: list[Checkpoint]) -> str:
     """The resource by which a write is judged where several cover it.
 
     The one that was Online on the write's node, else one in transition there, else the first.
     """
     return min(dict.fromkeys(name for name, _ in covering), key=course.distance)
+
+
+def holding(
+    monitor: Monitor, ledger: Ledger, event: events.Write, listed: list[Checkpoint]
+) -> tuple[str | None, list[Checkpoint]]:
+    """A resource whose checkpoint holds the write, if any, and then the checkpoints that would restore other data."""
+    holders = [place for place in listed if holds(monitor, ledger, event, place)]
+    if not holders:
+        return None, listed
+    return holders[0][0], [each for each in listed if each not in holders and not _agrees(monitor, ledger, event, each)]
+
+
+def _agrees(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkpoint) -> bool:
+    """Whether the checkpoint is known to have equal data, and so has its resource's host if the resource is online."""
+    image = ledger.newest.get(place)
+    if image is None or not image.is_known(cell(event.key, event.value)) or not has_data(image, place[1], event):
+        return False
+    state, host = monitor.around[place[0]]
+    return state != ONLINE or ledger.nodes[host].value_at(event.key, event.value) == data_of(event)
 
 
 def holds(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkpoint) -> bool:
@@ -70,7 +121,7 @@ def holds(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkpoi
     assert event.node is not None
     at = cell(event.key, event.value)
     stands_where_made = event.write in ledger.place_of(event.node, event.key).standing.get(at, ())
-    equals = stands_where_made and image.is_known(at) and _data_in(image, event, place)
+    equals = stands_where_made and image.is_known(at) and has_data(image, place[1], event)
     if not (equals or event.write in image.standing.get(at, ())):
         return False
     state, host = monitor.around[place[0]]
@@ -84,14 +135,7 @@ def holds(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkpoi
 def _may_hold(monitor: Monitor, event: events.Write, place: Checkpoint) -> bool:
     """Whether the checkpoint holds equal data if it holds what is assumed, which nobody has read."""
     image = monitor.newest.get(place)
-    return image is not None and not image.is_known(cell(event.key, event.value)) and _data_in(image, event, place)
-
-
-def _data_in(image: Image, event: events.Write, place: Checkpoint) -> bool:
-    """Whether the image has what the write left there."""
-    tree = image.tree.at(event.key.below(physical(place[1])))
-    held = (tree is not None) if event.value is None else None if tree is None else tree.value(event.value)
-    return held == data_of(event)
+    return image is not None and not image.is_known(cell(event.key, event.value)) and has_data(image, place[1], event)
 
 
 def _hosts(monitor: Monitor, resource: str, node: str) -> bool:

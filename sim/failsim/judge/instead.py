@@ -15,7 +15,7 @@ import msgspec
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change, Trigger
 from failsim.history.ledger import Ledger
-from failsim.judge.fate import holds
+from failsim.judge.fate import holding
 from failsim.judge.reading import COMING, Reading
 from failsim.judge.retyped import typed
 from failsim.registry import EMPTY, KeyPath, Win32, physical
@@ -251,8 +251,7 @@ class _Reread:
         """Whether the write is superseded or kept; one that nothing covers is no matter."""
         made = msgspec.structs.replace(event, node=self.instead.node)
         spans = [span for span in self.reading.covering(event.key) if span.reaches(self.instead.index)]
-        kept = any(
-            span.last is None and holds(self.reading.ledger, self.ledger, made, (span.resource, span.key))
-            for span in spans
-        )
+        listed = [(span.resource, span.key) for span in spans if span.last is None]
+        holder, others = holding(self.reading.ledger, self.ledger, made, listed)
+        kept = holder is not None and not others
         return kept or not spans or event.write in self.superseded

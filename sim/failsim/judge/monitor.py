@@ -21,12 +21,13 @@ from typing import Any, Self
 
 import msgspec
 from failsim.history import events
-from failsim.history.account import Entry, Location
+from failsim.history.account import Entry, Location, Status
 from failsim.history.events import AnyEvent, Trigger
-from failsim.history.ledger import DATABASE, HistoryError, Ledger
+from failsim.history.ledger import DATABASE, HistoryError, Ledger, cell
 from failsim.judge.anomalies import Amiss
-from failsim.judge.course import OFFLINE, ONLINE, QUORUM, Course, Situation, Undoing
-from failsim.registry import KeyPath, physical
+from failsim.judge.course import OFFLINE, ONLINE, QUORUM, Content, Course, Situation, Undoing, content_of, has_data
+from failsim.judge.of_database import UP
+from failsim.registry import KeyPath, Win32, physical
 
 Checkpoint = tuple[str, KeyPath]
 """A resource and its key."""
@@ -44,16 +45,21 @@ class Listing(msgspec.Struct, frozen=True):
 
 
 class Monitor(Ledger):
-    """What stands where, and what became of every write. `lists_more`: a checkpoint is not of those it began with."""
+    """What stands where, and what became of every write. `lists_more`: a checkpoint is not of those it began with.
+
+    `secured`, in a procedure only: for each edit, the resources that have secured it (see `Course`), each with the node
+    on which the edit was made. `replaces`: for a write, those that would stand in its place without it.
+    """
 
     def __init__(self, begin: events.Begin) -> None:
         super().__init__(begin)
-        self.begin = begin
         self.courses: dict[int, Course] = {}
         self.commands: dict[int, events.Command] = {}
         self.account: dict[Entry, None] = {}
         self.locations: dict[int, Location] = {}
         self.refused: dict[int, events.ErrorCode] = {}
+        self.secured: dict[Content, frozenset[tuple[str, str | None]]] = {}
+        self.replaces: dict[int, tuple[int, ...]] = {}
         self.resources = dict(begin.resources)
         self.deleted: frozenset[str] = frozenset()
         self.around: Mapping[str, Situation] = {name: (each.state, each.node) for name, each in begin.resources.items()}
@@ -71,6 +77,7 @@ class Monitor(Ledger):
         self._made: dict[int, int] = {}
         self._exposed: dict[str, set[int]] = defaultdict(set)
         self._open: set[int] = set()
+        self._followed: set[tuple[int, str]] = set()
         self._covering: dict[tuple[str, ...], tuple[Checkpoint, ...]] = {}
 
     def copy(self) -> Self:
@@ -99,6 +106,15 @@ class Monitor(Ledger):
         self.locations[command] = location
 
     # --- what is asked of it ------------------------------------------------------------------------------
+
+    def entries(self, status: Status) -> tuple[Entry, ...]:
+        """The entries of the account that have this status."""
+        return tuple(entry for entry in self.account if entry.status is status)
+
+    def rejected_changes(self) -> list[tuple[events.Command, events.ErrorCode]]:
+        """The procedure's changing commands that failed. One that only stopped waiting for its result has not."""
+        failed = ((self.commands[number], error) for number, error in self.refused.items())
+        return [(each, error) for each, error in failed if each.is_change and error.number != Win32.IO_PENDING.value]
 
     def in_database(self, key: KeyPath) -> bool:
         """Whether the key belongs to the cluster database."""
@@ -152,6 +168,8 @@ class Monitor(Ledger):
         for write in event.replaced:
             if not self.courses[write].ended:
                 self._ends(write, replaced=event)
+        if self.begin.expect.changes is not None:
+            self._track(event)
         self.amiss.written(self, event)
         if event.rejected:
             return
@@ -162,6 +180,35 @@ class Monitor(Ledger):
         for resource, (state, host) in self.around.items():
             if state == ONLINE and host == event.node:
                 self._exposed[resource].add(event.write)
+
+    def _track(self, event: events.Write) -> None:
+        """Note what a procedure's write replaces, and which checkpoints already have the replaced data."""
+        if self.in_database(event.key):
+            others = any(state in UP for node, state in self.members.items() if node != event.node)
+            if event.logged or event.nodes != (event.node,) or not others:  # it is no edit of one member's hive
+                self._secure(event, QUORUM)
+        elif event.replaced:
+            self.replaces[event.write] = event.replaced
+        for earlier in (self.courses[write].event for write in event.replaced):
+            for resource, key in self.covering(earlier):
+                image = self.newest.get((resource, key))
+                if image and image.is_known(cell(earlier.key, earlier.value)) and has_data(image, key, earlier):
+                    self._secure(earlier, resource)
+
+    def _secure(self, event: events.Write, resource: str) -> None:
+        self._note(event.write, secured=self.courses[event.write].secured | {resource})
+        content = content_of(event)
+        self.secured[content] = self.secured.get(content, frozenset()) | {(resource, event.node)}
+
+    def _secure_saved(self, writes: Iterable[int], resource: str) -> None:
+        """A save holds these writes. Without them, it would have held the writes that they replaced."""
+        pending = list(writes)
+        while pending:
+            write = pending.pop()
+            if (write, resource) not in self._followed:
+                self._followed.add((write, resource))
+                self._secure(self.courses[write].event, resource)
+                pending += self.replaces.get(write, ())
 
     def _unwatched(self, event: events.Write) -> dict[str, events.WatchEnded]:
         """Whose watches of the write's key had ended on its node, perhaps by the command that makes it."""
@@ -203,6 +250,8 @@ class Monitor(Ledger):
             course = self.courses[write]
             savers = course.savers if course.explained else course.savers | {saver}
             self._note(write, saved=course.saved or save, savers=savers)
+        if self.begin.expect.changes is not None:
+            self._secure_saved(new, saver)
         if len(before) + len(new) > len(now):
             self._displaced(before - now, save)
 
@@ -254,6 +303,11 @@ class Monitor(Ledger):
                 self._ends(write, undone=event)
         if isinstance(event, events.Restored):
             self.unrestored.pop((event.resource, event.key), None)
+            root = physical(event.key)
+            for write in list(self.replaces):  # the restore would have undone what they replaced
+                made = self.courses[write].event
+                if made.node == event.node and root.covers(made.key) and write not in event.writes:
+                    del self.replaces[write]
         if not isinstance(event, events.DatabaseLoaded):
             self.amiss.undone(self, event)
 

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING
 from failsim.history import events
 from failsim.history.ledger import Place, cell
 from failsim.history.verdict import Cause, Fate
-from failsim.judge.course import Course, data_of
+from failsim.judge.course import QUORUM, Course, data_of
 from failsim.judge.judged import Judged
 
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ def of_database(monitor: Monitor, course: Course) -> Judged:
     if all(_has(monitor, event, place) for place in in_force(monitor)):
         return Judged(Fate.KEPT)
     if course.replaced is not None:
-        return Judged(Fate.SUPERSEDED)
+        return Judged(Fate.SUPERSEDED, masked=monitor.begin.expect.changes is not None and QUORUM not in course.secured)
     if course.undone is not None:
         return Judged(Fate.LOST, _cause(monitor, course))
     stands = event.write in monitor.copies[node].standing.get(cell(event.key, event.value), ())

@@ -18,11 +18,12 @@ from failsim.history.verdict import Cause, Fate
 from failsim.judge.advice import Advice, Rules, going_on
 from failsim.judge.anomalies import Anomaly, anomalies
 from failsim.judge.doubts import doubts, left_out
-from failsim.judge.expectations import failures
+from failsim.judge.expectations import Failure, failures
 from failsim.judge.fate import judge
 from failsim.judge.judged import Judged
 from failsim.judge.monitor import Monitor, watched
 from failsim.judge.reading import Reading
+from failsim.judge.result import decide
 from failsim.judge.telling import MANY
 from failsim.judge.why import why
 from failsim.registry import KeyPath, KeyTree, as_typed
@@ -65,6 +66,11 @@ class WriteVerdict:
         return first, *rest
 
     @property
+    def survives(self) -> bool:
+        """Whether it is kept or superseded; in a procedure, superseded counts only if it would have been kept."""
+        return self._verdict.judged(self.id).survives
+
+    @property
     def location(self) -> Location | None:
         """Where its command is written; None for a history that was read from a file."""
         monitor = self._verdict.monitor
@@ -99,6 +105,7 @@ class WriteVerdict:
             "change": self.change,
             "fate": str(self.fate),
             "cause": None if self.cause is None else str(self.cause),
+            **({"survives": False} if self.fate.survives and not self.survives else {}),
             "undone_at": seconds,
             "undone_on": self.undone_on,
             "why": list(self.why),
@@ -157,7 +164,7 @@ class WriteGroup:
 
     @property
     def _telling(self) -> WriteVerdict:
-        bad = (write for write in self._writes if write.fate not in (Fate.KEPT, Fate.SUPERSEDED))
+        bad = (write for write in self._writes if not write.survives)
         return next(bad, self._writes[0])
 
 
@@ -237,7 +244,7 @@ class Verdict:
         """Fate and cause of each write of each label: what a run comes to, without the stories."""
         found = {}
         for label, writes in self.monitor.by_label().items():
-            judged = map(self._judge, writes)
+            judged = map(self.judged, writes)
             found[label] = tuple((each.fate, each.cause) for each in judged)
         return found
 
@@ -252,7 +259,7 @@ class Verdict:
         alike: dict[tuple[object, ...], list[WriteVerdict]] = {}
         for write in self.writes:
             command = self.monitor.courses[write.id].event.command
-            alike.setdefault((command, write.fate, write.cause, write.undone_at), []).append(write)
+            alike.setdefault((command, write.fate, write.survives, write.cause, write.undone_at), []).append(write)
         found = [each if len(each) <= MANY else [replace(each[0], others=len(each) - 1)] for each in alike.values()]
         return tuple(sorted((write for each in found for write in each), key=lambda write: write.id))
 
@@ -269,12 +276,17 @@ class Verdict:
     @cached_property
     def failures(self) -> tuple[str, ...]:
         """Every expectation that does not hold, one line each."""
-        return failures(self.monitor, self.fates, self.anomalies)
+        return tuple(dict.fromkeys(map(str, self.failed)))
+
+    @cached_property
+    def failed(self) -> tuple[Failure, ...]:
+        """The same as data."""
+        return failures(self.monitor, self.judged, self.anomalies)
 
     @property
     def passed(self) -> bool | None:
         """Whether every expectation holds, and every step was run; None where none fails but a line was passed over."""
-        return False if self.failures else None if self.unresolved else True
+        return decide(failures=self.failures, unresolved=self.unresolved)
 
     @property
     def ended_at(self) -> int:
@@ -284,7 +296,7 @@ class Verdict:
     def advised(self, write: int) -> Advice:
         """What should have been done instead of the command that made the write."""
         if write not in self._advised:
-            if self._adviser is None or self._judge(write).fate not in ADVISED:
+            if self._adviser is None or self.judged(write).fate not in ADVISED:
                 found = self.rules.advice(write)
             else:
                 found = self._adviser(self, write)
@@ -293,7 +305,7 @@ class Verdict:
 
     def story(self, write: int) -> tuple[str, ...]:
         """What became of the write, a sentence each, in time order."""
-        judged = self._judge(write)
+        judged = self.judged(write)
         made, *became = why(self.reading, write, judged)
         told = (made, *([self.doubts[write]] if write in self.doubts else []), *became)
         if judged.fate in (Fate.LOST, Fate.STRANDED):
@@ -313,7 +325,8 @@ class Verdict:
         found += [(commands[command].label, said) for command, said in left_out(self.history).items()]
         return tuple(dict.fromkeys(found))
 
-    def _judge(self, write: int) -> Judged:
+    def judged(self, write: int) -> Judged:
+        """The fate and cause of a write, without its story."""
         if write not in self._judged:
             self._judged[write] = judge(self.monitor, write)
         return self._judged[write]
@@ -322,7 +335,7 @@ class Verdict:
         course = self.monitor.courses[write]
         event = course.event
         command = self.monitor.commands[event.command]
-        judged = self._judge(write)
+        judged = self.judged(write)
         undoing = course.undone if judged.fate is Fate.LOST else None
         assert event.node is not None
         return WriteVerdict(
@@ -352,13 +365,10 @@ class Verdict:
             if name not in monitor.deleted
         }
 
-    def _entries(self, status: Status) -> tuple[Entry, ...]:
-        return tuple(entry for entry in self.monitor.account if entry.status is status)
-
     @cached_property
     def unresolved(self) -> tuple[Entry, ...]:
         """The commands that could change something and whose effect is unknown. Any of them rules out a pass."""
-        found = self._entries(Status.UNRESOLVED)
+        found = self.monitor.entries(Status.UNRESOLVED)
         known = {(each.step, each.text, each.why) for each in found}
         recorded = (  # a history from a file has no account
             Entry(Status.UNRESOLVED, Location(event.line), event.text, event.why, step=event.step)
@@ -370,12 +380,12 @@ class Verdict:
     @property
     def not_reached(self) -> tuple[Entry, ...]:
         """The commands that could change something and did not run, each for a known reason."""
-        return self._entries(Status.NOT_REACHED)
+        return self.monitor.entries(Status.NOT_REACHED)
 
     @property
     def assumptions(self) -> tuple[Entry, ...]:
         """What the result assumes about single commands, such as those that the user declared harmless."""
-        return self._entries(Status.ASSUMED)
+        return self.monitor.entries(Status.ASSUMED)
 
     @cached_property
     def passed_over(self) -> tuple[events.PassedOver, ...]:

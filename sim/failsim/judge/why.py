@@ -57,6 +57,9 @@ def why(reading: Reading, write: int, judged: Judged) -> tuple[str, ...]:
             other = course.replaced
             assert other is not None
             story.append(f"At {clock(other.at)} {_who(monitor, other)} replaced it by {_what(other)} on {other.node}.")
+            story += _masked(reading, course, judged) if judged.masked else ()
+        case Fate.LOST | Fate.STRANDED if judged.held_by is not None:
+            story += _partly_held(reading, course, judged)
         case Fate.LOST | Fate.STRANDED | Fate.PENDING if monitor.in_database(event.key):
             story += why_database.lost(monitor, course, judged)
         case Fate.LOST | Fate.STRANDED | Fate.PENDING:
@@ -159,6 +162,23 @@ def _lost(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
     elif course.undone is not None:
         yield _undone(reading, course.undone)
         yield from _kept_aside(reading, course.event, course.undone)
+
+
+def _masked(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
+    """Why a superseded write would not have been kept."""
+    if judged.resource is not None and course.distance(judged.resource):
+        yield _circumstance(reading, course, judged.resource)
+    yield "The cluster did not save this change or the one that replaced it, so it would not have survived a failover."
+
+
+def _partly_held(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
+    """One checkpoint has the write, and another one that covers the same key does not."""
+    other = judged.resource
+    yield f"The checkpoint of {judged.held_by} has the change, but {other} also checkpoints this key and does not."
+    if isinstance(course.undone, events.Restored):
+        yield _undone(reading, course.undone)
+    else:
+        yield f"When {other} comes online on a node that has the change, the cluster restores the old data over it."
 
 
 def _unknown(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:

@@ -14,9 +14,6 @@ Document = dict[str, Any]
 Told = Callable[[str], Verdict]
 """The run that a token means."""
 
-WELL = (Fate.KEPT, Fate.SUPERSEDED)
-"""Fates whose story nobody needs."""
-
 
 def show_check(document: Document, told: Told, out: Console) -> None:
     """The whole result, from its JSON document; `told` runs a schedule again for its story."""
@@ -31,7 +28,8 @@ def show_check(document: Document, told: Told, out: Console) -> None:
         _label(label, writes, document, told, out)
     if not document["writes"]:
         out.print()
-        say(out, "No step has a label; 'as: edit' below one tells what becomes of its writes.", style="yellow")
+        unlabelled = "No step has a label; 'as: edit' below one tells what becomes of its writes."
+        say(out, "No schedule writes to a registry." if document.get("changes") else unlabelled, style="yellow")
     out.print()
     _outcome(document, out)
 
@@ -102,7 +100,7 @@ def _fate(label: str, fate: str, shown: Document, document: Document, told: Told
         return
     group = told(shown["replay"]).writes[label]
     assert isinstance(group, WriteGroup), f"{label} is {group!r}"
-    if fate not in WELL:
+    if not all(write.survives for write in group):
         for sentence in group.why:
             say(out, f"{sign['bullet']} {sentence}", indent=4, hang=2)
         if group.advice:
@@ -121,11 +119,16 @@ def _outcome(document: Document, out: Console) -> None:
         replay(out, document["counterexample"], indent=4)
     for left in document["left"]:
         say(out, f"Not decided: {left}", style="yellow", hang=2)
-    unfinished = [left for left in document["left"] if not left.startswith("line ")]  # those no search can finish
+    unfinished = len(document["left"]) > len(document.get("passed_over", ()))  # no search resolves a command
     if unfinished and (cures := list(would_finish(document["bounds"]))):
         say(out, f"What would make it finish: {'; or '.join(cures)}.", style="yellow", hang=2)
     if document["passed"] and not document["expected"]:
         say(out, NOTHING_EXPECTED, style="yellow")
+    elif document["passed"] and (unjudged := document.get("unjudged")):
+        lost = f"the writes of {', '.join(unjudged)} do not always survive, and 'expect:' does not cover them"
+        say(out, f"No stated expectation fails, but {lost}. Add 'changes: survive' there.", style="yellow", hang=2)
+    elif document["passed"] and not all(each["passed"] for each in document.get("disturbed", {}).values()):
+        say(out, "Without a disturbance, nothing is lost in any schedule.", hang=2)
     elif document["passed"]:
         say(out, f"{sign['ok']} every expectation holds in every schedule: there is no other", style="green", hang=2)
         if not document["bounds"]["may"]:
@@ -146,10 +149,19 @@ def show_disturbed(documents: dict[str, Document], out: Console) -> None:
             say(out, f"{what}: nothing is lost so far, {of}", style="yellow", hang=2)
         else:
             say(out, f"{sign['bad']} {what}:", style="bold red", hang=2)
+        gone = [
+            (label, fate, shown)
+            for label, writes in document["writes"].items()
+            for fate, shown in writes["fates"].items()
+            if not all(each.survives or each is Fate.REJECTED for each in map(Fate, fate.split("+")))
+        ]
+        for label, fate, shown in gone:
+            _disturbed(label, fate, shown, of, out)
+        if not gone and document["counterexample"]:  # such as a superseded write that hides a loss
+            for failure in document["failures"]:
+                say(out, failure, indent=2, hang=2)
+            replay(out, document["counterexample"], indent=4)
         for label, writes in document["writes"].items():
-            for fate, shown in writes["fates"].items():
-                if not set(fate.split("+")) <= {*WELL, Fate.REJECTED}:
-                    _disturbed(label, fate, shown, of, out)
             if writes["without"]:
                 say(
                     out, f"{label} makes no write in {writes['without']:,} of {of}: look what it said", indent=2, hang=2

@@ -2,23 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from functools import lru_cache
 from pathlib import PureWindowsPath
 from typing import Any
 
 from failsim.cluster.profile import Profile, Span, Window
-from failsim.history.expect import Expect, ExpectedWrite
-from failsim.history.verdict import Fate
+from failsim.history.expect import PROCEDURE
 from failsim.scenario.document import compose
 from failsim.scenario.loading.source import Source
 from failsim.scenario.model import After, Fault, FaultKind, Scenario, Step
 from failsim.scenario.times import format_time
 from failsim.scenario.written import write
 from msgspec.structs import replace
-
-SURVIVES = (Fate.KEPT, Fate.SUPERSEDED)
-"""The fates of a write that is still there, or that a later line replaced."""
 
 Written = tuple[Step, dict[str, Any]]
 """A step, and its keys in YAML."""
@@ -28,7 +24,6 @@ def build(
     cluster: Scenario,
     source: Source,
     steps: Sequence[Written],
-    labels: Iterable[str],
     *,
     failing: str | None,
     after: Span,
@@ -36,7 +31,7 @@ def build(
 ) -> Scenario:
     """The scenario that runs these steps on a cluster. The cluster's own steps and expectations are dropped.
 
-    `labels`: the writes that must survive. `failing`: the node that loses power, `after` the last step.
+    `failing`: the node that loses power, `after` the last step.
     `detail`: an addition to the title.
     """
     name, of = (PureWindowsPath(file).name for file in (source.file, cluster.file))
@@ -52,7 +47,7 @@ def build(
         steps=tuple(step for step, _ in steps),
         until=None,
         choices={},
-        expect=Expect(writes={label: ExpectedWrite(SURVIVES) for label in labels}),
+        expect=PROCEDURE,
         file="",
         sha256="",
         text="",
@@ -66,9 +61,8 @@ def build(
 def as_text(scenario: Scenario, cluster: Scenario, steps: list[dict[str, Any]]) -> str:
     """The scenario on the other one's cluster as YAML, which needs no file beside it."""
     kept = _cluster_as_text(cluster.text, cluster.file, scenario.generation)
-    stated = {label: [str(fate) for fate in each.fates] for label, each in scenario.expect.writes.items()}
-    expected: dict[str, Any] = {"expect": {"writes": stated}} if stated else {}
-    return write({"scenario": scenario.title}) + kept + write({"steps": steps, **expected})
+    expect = {"changes": str(PROCEDURE.changes)}
+    return write({"scenario": scenario.title}) + kept + write({"steps": steps, "expect": expect})
 
 
 @lru_cache(16)

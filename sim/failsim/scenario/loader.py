@@ -13,7 +13,7 @@ from pathlib import Path
 
 from failsim.scenario.document import Item, compose, read_bytes
 from failsim.scenario.loading.cluster import cluster
-from failsim.scenario.loading.expectations import expect
+from failsim.scenario.loading.expectations import expect, labelled
 from failsim.scenario.loading.registries import checkpointed, healthy, registry
 from failsim.scenario.loading.source import Source, entries, pairs
 from failsim.scenario.loading.steps import Steps
@@ -59,19 +59,21 @@ def _scenario(source: Source, document: Item, digest: str) -> Scenario:
     until = None if until_item is None else source.time(until_item)
     steps = Steps(source, plan)
     taken = steps.steps(document.get("steps"), until)
+    may = tuple(steps.may(item) for item in entries(document.get("may")))
+    expected = expect(source, steps, document.get("expect"))
     return Scenario(
         title=" ".join(title.value.split()),
         about="" if about is None else " ".join(about.value.split()),
         cluster=plan,
         registry=registries,
-        steps=taken,
+        steps=labelled(taken, expected),
         until=until,
-        may=tuple(steps.may(item) for item in entries(document.get("may"))),
+        may=may,
         choices={
             name: each.value if isinstance(each.value, int) else source.time(each)
             for name, each in pairs(document.get("choices"))
         },
-        expect=expect(source, steps, document.get("expect")),
+        expect=expected,
         file="" if source.file == NO_FILE else source.file,
         sha256=digest,
         code_page=source.code_page,

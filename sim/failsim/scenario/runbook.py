@@ -11,12 +11,13 @@ Errors:   `ScenarioError`, with the runbook's own line and column. What sets, de
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from failsim.cluster.profile import Span, Window
-from failsim.scenario.building import SURVIVES, as_text, build, written_span
+from failsim.history.verdict import Fate
+from failsim.scenario.building import as_text, build, written_span
 from failsim.scenario.document import Item, Kind, ScenarioError, item_of
 from failsim.scenario.loading.source import Beside
 from failsim.scenario.loading.steps import Steps
@@ -42,6 +43,9 @@ from failsim.shells.line import Piece, pieces, shell_for
 from failsim.shells.surroundings import names_of
 
 __all__ = ["RUNBOOK_FILE", "SURVIVES", "Line", "Runbook", "as_text", "parse_pace", "written_span"]
+
+SURVIVES = tuple(fate for fate in Fate if fate.survives)
+"""A released name; use `Fate.survives`."""
 
 RUNBOOK_FILE = Kind("a runbook is a text of commands", (".txt", ".cmd", ".bat", ".ps1", ".psm1"))
 
@@ -103,23 +107,20 @@ class Runbook:
         if not self.lines:
             raise ScenarioError(file, 1, 1, "has no command; 'reg add HKLM\\SOFTWARE\\... /f' on a line would be one")
 
-    def scenario(self, made: Collection[tuple[int, str | None]] = (), failing: str | None = None) -> Scenario:
-        """The scenario. `made`: the steps (from 0) whose writes are to survive. `failing`: who dies afterwards."""
-        writing = {number for number, _ in made}
-        items = [_step(line, first=not number, labelled=number in writing) for number, line in enumerate(self.lines)]
+    def scenario(self, *, failing: str | None = None) -> Scenario:
+        """The scenario. `failing`: the node that loses power afterwards."""
+        items = [_step(line, first=not number) for number, line in enumerate(self.lines)]
         steps = Steps(self._source, self.cluster.cluster).steps(Item(items, 1, 1), None)
         written = [
             (step, {key: value for key, value in item.data().items() if key != "line" or isinstance(step.act, Script)})
             for step, item in zip(steps, items, strict=True)
         ]
-        labels = [steps[number].label or label for number, label in sorted(made, key=lambda each: (each[0], str(each)))]
         low, high = (passed + pace for passed, pace in zip(self._passed, self._pace, strict=True))
         pace = " to ".join(format_time(time) for time in dict.fromkeys(self._pace))
         return build(
             self.cluster,
             self._source,
             written,
-            filter(None, labels),
             failing=failing,
             after=low if low == high else Window(low, high),
             detail=f": {pace} from line to line",
@@ -206,11 +207,10 @@ class Runbook:
         return tuple(found)
 
 
-def _step(line: Line, *, first: bool, labelled: bool) -> Item:
+def _step(line: Line, *, first: bool) -> Item:
     """The step of a scenario that types a line."""
     on = {} if line.node is None else {"on": line.node}
-    label = {"as": line.label} if labelled else {}
-    does = line.script or {"do": "", **label, "line": line.command.line}
+    does = line.script or {"do": "", "as": line.label, "line": line.command.line}
     step = item_of({**_when(line.after, first=first), **on, **does})
     if line.script is None:
         step.value["do"] = line.command

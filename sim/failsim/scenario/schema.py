@@ -15,6 +15,7 @@ from failsim.cluster.plan import Obligations, Policy, ResourceType
 from failsim.cluster.profile import COUNTS, GENERATIONS, TIMERS, Profile
 from failsim.cluster.state import State
 from failsim.cluster.votes import Model
+from failsim.history.expect import Invariant
 from failsim.history.verdict import AnomalyKind, Cause, Fate
 from failsim.scenario.document import Item, ScenarioError, nearest, quoted
 from failsim.scenario.model import FaultKind
@@ -257,6 +258,7 @@ EXPECT = _object(
         "registry": _map(_map({"anyOf": [_map(OR_ABSENT), {"type": "null"}]})),
         "events": _list({"type": "integer"}, description="ids of event-log entries that must be there; [] for none"),
         "anomalies": _list(_words(AnomalyKind)),
+        "changes": {**_words(Invariant), "description": "every write survives, and no changing command is rejected"},
     }
 )
 SCENARIO = _object(

@@ -6,7 +6,6 @@ Errors:   `ScenarioError`, with the script's own line and column.
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path, PureWindowsPath
 
@@ -120,11 +119,10 @@ class Scripted:
         name = PureWindowsPath(file).name
         self._script = Script(str(shell), text, node, name, pace or 0, files, cluster.code_page, inputs)
 
-    def scenario(self, made: Collection[tuple[int, str | None]] = (), failing: str | None = None) -> Scenario:
-        """The scenario. `made`: the labels of the writes that are to survive. `failing`: who dies afterwards."""
+    def scenario(self, *, failing: str | None = None) -> Scenario:
+        """The scenario. `failing`: the node that loses power afterwards."""
         script = self._script
         pace = {} if self._pace is None else {"pace": written_span(self._pace)}
         keys = {"on": script.node, "shell": script.shell, "script": script.text, **pace, **as_keys(script.inputs)}
-        labels = (label for _, label in sorted(made, key=str) if label is not None)
         after = AFTERWARDS if self._pace is None else self._pace
-        return build(self.cluster, self._source, [(Step(act=script), keys)], labels, failing=failing, after=after)
+        return build(self.cluster, self._source, [(Step(act=script), keys)], failing=failing, after=after)

@@ -7,13 +7,15 @@ from __future__ import annotations
 
 import re
 
-from failsim.history.expect import Expect, ExpectedResource, ExpectedValue, ExpectedWrite
+from failsim.history.expect import Expect, ExpectedResource, ExpectedValue, ExpectedWrite, Invariant
 from failsim.history.verdict import AnomalyKind, Cause, Fate
 from failsim.registry import KeyPath, physical
 from failsim.scenario.document import Item, nearest, one_line, quoted
 from failsim.scenario.loading.source import Source, one_or_more, pairs
 from failsim.scenario.loading.steps import Steps
+from failsim.scenario.model import App, Do, Step
 from failsim.scenario.words import find
+from msgspec.structs import replace
 
 STATES = ("Online", "Offline", "Failed", "OnlinePending", "OfflinePending")
 
@@ -22,7 +24,7 @@ def expect(source: Source, steps: Steps, item: Item | None) -> Expect:
     """What is expected of what the steps leave."""
     if item is None:
         return Expect()
-    anomalies, events = item.get("anomalies"), item.get("events")
+    anomalies, events, changes = item.get("anomalies"), item.get("events"), item.get("changes")
     return Expect(
         writes={label: _expected_write(source, steps, item, label, each) for label, each in pairs(item.get("writes"))},
         resources=dict(
@@ -31,6 +33,17 @@ def expect(source: Source, steps: Steps, item: Item | None) -> Expect:
         registry=tuple(_expected_values(source, steps, item.get("registry"))),
         events=None if events is None else tuple(each.value for each in events.value),
         anomalies=None if anomalies is None else tuple(AnomalyKind(each.value) for each in anomalies.value),
+        changes=None if changes is None else Invariant(changes.value),
+    )
+
+
+def labelled(steps: tuple[Step, ...], expected: Expect) -> tuple[Step, ...]:
+    """The steps, each command with a label if `changes` is expected: results name every change by its label."""
+    if expected.changes is None:
+        return steps
+    return tuple(
+        replace(step, label=f"step {number}") if step.label is None and isinstance(step.act, Do | App) else step
+        for number, step in enumerate(steps, 1)
     )
 
 
