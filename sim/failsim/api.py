@@ -7,6 +7,7 @@ from concurrent.futures import Executor
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import Any
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
@@ -18,6 +19,7 @@ from failsim.explore import lossmap
 from failsim.explore.advised import Adviser
 from failsim.explore.blame import SCHEDULES, Cure, blame_all
 from failsim.explore.check import check as run_check
+from failsim.explore.owners import other_owners
 from failsim.explore.replay import again, scenario_of, tell
 from failsim.explore.replay import token as pack_token
 from failsim.explore.search import AT_MOST
@@ -27,6 +29,7 @@ from failsim.explore.sweep import sweep as run_sweep
 from failsim.explore.target import ShrinkError
 from failsim.explore.token import unpack
 from failsim.history.events import AnyEvent
+from failsim.judge.conditions import OwnerCondition
 from failsim.results import Check, LossMap, Run, Sweep
 from failsim.scenario import loader, written
 from failsim.scenario.document import ScenarioError, nearest, quoted, read_bytes
@@ -91,6 +94,7 @@ def runbook(
     call: str | None = None,
     env: Mapping[str, object] | None = None,
     harmless: Iterable[str] = (),
+    any_owner: bool = False,
 ) -> Scenario:
     """The scenario in which the commands of a text are typed on a cluster, and then the next failover strikes.
 
@@ -101,6 +105,9 @@ def runbook(
     `arguments`: the script's arguments, as words: `["-Port", "8080"]`. `call`: a PowerShell command that runs after the
     script has defined its functions. `env`: environment variables. `harmless`: the names of unsupported commands that
     change no registry, service or cluster. The result lists each of these under `assumptions`.
+
+    `any_owner`: if the procedure passes, but not with another owner of a role that it touches, return the scenario in
+    which that node owns the role. Its run then fails, as `--any-owner` does.
     Raises ValueError, and `failsim.ScenarioError` with the text's place.
     """
     from failsim.explore.rehearsal import rehearsal  # noqa: PLC0415 - the shells are loaded where they are needed
@@ -120,7 +127,21 @@ def runbook(
     except ValueError as error:
         raise InputError("pace", f"{quoted(pace)}: {error}") from None
     inputs = supplied(arguments, call, env, harmless)
-    return rehearsal(procedure(data, name, cluster, on=node, pace=between, inputs=inputs))
+
+    def rehearse(under: Scenario) -> Scenario:
+        return rehearsal(procedure(data, name, under, on=node, pace=between, inputs=inputs))
+
+    found = rehearse(cluster)
+    return (other_owners(found, cluster, rehearse, every=True).worst if any_owner else None) or found
+
+
+def owner_conditions(file: str | Path, cluster: Scenario, **options: Any) -> tuple[OwnerCondition, ...]:
+    """The owners on which a procedure's pass depends, each with the guard to add. `options`: those of `runbook`.
+
+    Empty if the procedure passes with every owner, or does not pass at all. Raises as `runbook` does.
+    """
+    rehearse = partial(runbook, file, **{**options, "any_owner": False})
+    return other_owners(rehearse(cluster), cluster, rehearse, every=True).conditions
 
 
 def run(

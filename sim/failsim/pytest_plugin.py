@@ -188,16 +188,21 @@ class ScenarioItem(pytest.Item):
     def runtest(self) -> None:
         """Run it. Raises OutcomeError."""
         from failsim.api import run  # noqa: PLC0415
+        from failsim.report.account import assumed, not_reached  # noqa: PLC0415
         from failsim.report.story import golden, story  # noqa: PLC0415
 
         verdict = run(self.scenario)
+        for line in not_reached(verdict.not_reached):
+            self.warn(pytest.PytestWarning(f"{verdict.file}: {line}"))
+        if verdict.assumptions:
+            self.add_report_section("call", "failsim assumptions", "\n".join(assumed(verdict.assumptions)))
         if not verdict.begin.expect.stated and not self.golden.exists():
             said = f"{verdict.file} expects nothing: 'expect:' in it, or --failsim-update, says what must come out"
             self.warn(pytest.PytestWarning(said))
-        if verdict.failures:
+        if verdict.passed is False:
             told = [*story(verdict, verdict.failures), "", f"From beginning to end: failsim run {verdict.file}"]
             raise OutcomeError(verdict.failures[0], told)
-        if verdict.undecided:
+        if verdict.passed is None:
             raise OutcomeError(f"not decided: {verdict.undecided[0]}", list(verdict.undecided))
         if self.open and self.config.getoption("failsim_check"):
             self._explore()

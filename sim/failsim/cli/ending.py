@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
+from failsim.judge.result import exit_code
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
@@ -106,4 +107,4 @@ def status(verdicts: Sequence[Verdict]) -> int:
 
 def status_of(*passed: bool | None) -> int:
     """1 where anything has failed, else 3 where anything is not decided, else 0."""
-    return 1 if False in passed else 3 if None in passed else 0
+    return exit_code(*passed)

@@ -14,8 +14,8 @@ from failsim.explore.check import Check
 from failsim.explore.corrected import corrected, shell_of
 from failsim.judge.doubts import of_another_cluster
 from failsim.judge.verdict import Verdict
-from failsim.report.findings import NOT_RUN, WARNING, as_lines, findings
-from failsim.report.talk import talk_as_lines
+from failsim.report.findings import NOT_REACHED, NOT_RUN, WARNING, as_lines, findings, notes
+from failsim.report.talk import talk_as_lines, without
 from failsim.scenario.document import read_bytes
 from failsim.scenario.model import Scenario
 from failsim.scenario.runbook import RUNBOOK_FILE
@@ -51,7 +51,9 @@ def fix(
         made = f"{_SIGNS[shell_of(rehearse(made))]} {said}\n{made}"
         verdict = api.run(rehearse(made), policy=policy)  # whose lines are those of the text as it is printed
     click.echo(made.replace("\n", "\r\n") if "\r\n" in given else made, nl=not made.endswith("\n"))
-    for line in (*talk_as_lines(taken_for_talk(rehearse(made)), file), *as_lines(findings(verdict), file), *told):
+    talk = without(taken_for_talk(rehearse(made)), verdict.unresolved)
+    found = (*findings(verdict), *notes(verdict.assumptions))
+    for line in (*talk_as_lines(talk, file), *as_lines(found, file), *told):
         note(line)
     keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values()) if made != given else ()
     for other in dict.fromkeys(of_another_cluster(verdict.begin, key) for key in keys):
@@ -62,11 +64,11 @@ def fix(
 
 def _left(verdict: Verdict) -> str:
     """What a text that has been corrected as far as possible still loses, or nobody knows; empty: nothing."""
-    found = [(line + 1, fate) for line, fate, _ in findings(verdict) if fate != WARNING]
-    lost, unread = (sorted({line for line, fate in found if (fate == NOT_RUN) is kind}) for kind in (False, True))
-    if not found:
+    if verdict.passed:
         return ""
-    lines = f"line{'s' * (len(lost or unread) > 1)} {', '.join(map(str, lost or unread))}"
-    if lost:
+    ignored = (WARNING, NOT_REACHED) if verdict.passed is None else (WARNING, NOT_REACHED, NOT_RUN)
+    numbers = sorted({each.location.main_line + 1 for each in findings(verdict) if each.rule not in ignored})
+    lines = f"line{'s' * (len(numbers) > 1)} {', '.join(map(str, numbers))}"
+    if verdict.passed is False:
         return f"NOT CORRECTED, do not use it: {lines} would still be undone, or fail"
     return f"NOT DECIDED: what {lines} would do is not known, so something may still be lost"

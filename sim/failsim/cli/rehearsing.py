@@ -6,15 +6,17 @@ import json
 import re
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.ending import fail, note, status, status_of
+from failsim.cli.ending import fail, note, status
 from failsim.cli.exploring import interrupted, search_all
 from failsim.cli.fixing import fix
 from failsim.cli.importing import load_cluster
@@ -23,14 +25,17 @@ from failsim.cli.output import print_json, write
 from failsim.explore.check import Check
 from failsim.explore.corrected import corrected
 from failsim.explore.disturbances import disturbed as disturbances
+from failsim.explore.owners import Owners, other_owners
 from failsim.explore.search import AT_MOST
+from failsim.judge.conditions import OwnerCondition
+from failsim.judge.result import exit_code
 from failsim.judge.verdict import Verdict
 from failsim.report.check import show_check, show_disturbed
-from failsim.report.findings import Finding, as_lines, as_sarif, findings, of_schedules
+from failsim.report.findings import Finding, as_lines, as_sarif, findings, notes, of_schedules
 from failsim.report.page.procedure import procedure_page
 from failsim.report.runbook import show_runbook
-from failsim.report.talk import show_talk, talk_as_json, talk_as_lines
-from failsim.report.terminal import console
+from failsim.report.talk import Talk, show_talk, talk_as_json, talk_as_lines, without
+from failsim.report.terminal import console, show_conditions
 from failsim.scenario.document import ScenarioError, read_bytes
 from failsim.scenario.model import Scenario
 from failsim.scenario.runbook import RUNBOOK_FILE
@@ -103,6 +108,7 @@ def _variables(_context: click.Context, _option: click.Parameter, given: tuple[s
     multiple=True,
     help="Assume that this unsupported command changes no registry, service or cluster. Repeatable.",
 )
+@click.option("--any-owner", is_flag=True, help="Fail unless it passes whichever node owns the roles that it touches.")
 @click.option("--check", "every", is_flag=True, help="Explore every schedule, as 'failsim check' does.")
 @click.option(
     "--disturbed",
@@ -129,6 +135,7 @@ def runbook(
     call: str | None,
     env: dict[str, str],
     harmless: tuple[str, ...],
+    any_owner: bool,
     every: bool,
     disturbed: bool,
     at_most: int | None,
@@ -159,6 +166,7 @@ def runbook(
         (bounded and not every, "--at-most, --within and --jobs go with --check; add it, or leave them out"),
         (disturbed and not every, "--disturbed goes with --check; add it, or leave it out"),
         (fixes and disturbed, "--disturbed tries a text as it is; leave out --fix"),
+        (fixes and any_owner, "--fix does not add an owner guard; leave it out, and --any-owner shows the guard"),
         (fixes and page is not None, "--page has the corrected text in it; leave out --fix"),
         (fixes and as_json, "--fix prints a text and nothing else; leave out --json"),
         (fixes and form is not None, "--fix and --format exclude each other: each prints its own; give one"),
@@ -169,65 +177,99 @@ def runbook(
     file, text = ("<stdin>", sys.stdin.buffer.read()) if file == "-" else (file, None)
     if pace is None and every and not is_script(file):
         pace = PACES
+    begun = time.monotonic()  # --within is the time of the whole call
     how = (policy, None, at_most or AT_MOST, jobs or 1, within)
+    checks: dict[int, Check] = {}
+    inputs: dict[str, Any] = {"on": on, "arguments": arguments, "call": call, "env": env, "harmless": harmless}
 
-    def rehearse(other: str | bytes | None, pace: str | None = pace) -> Scenario:
-        return api.runbook(
-            file, under, text=other, on=on, pace=pace, arguments=arguments, call=call, env=env, harmless=harmless
-        )
+    def rehearse(other: str | bytes | None, pace: str | None = pace, cluster: Scenario = under) -> Scenario:
+        return api.runbook(file, cluster, text=other, pace=pace, **inputs)
 
-    try:
-        with runs_of(under):
-            if fixes:
-                explored = (lambda made: search_all(rehearse(made), *how)) if every else None
-                return fix(file, text, partial(rehearse, pace=None if every else pace), policy, explored)
-            found = rehearse(text)
-    except ScenarioError as error:
-        fail(str(error))
-    except InputError as error:
-        fail(f"failsim: {error}" if error.name == "arguments" else f"failsim: --{error}")
+    def explore(scenario: Scenario) -> Check:
+        if id(scenario) not in checks:
+            checks[id(scenario)] = search_all(scenario, *how, since=begun)
+        return checks[id(scenario)]  # it keeps its scenario, so no other gets that id
+
+    with _wrong_input(under):
+        if fixes:
+            explored = (lambda made: search_all(rehearse(made), *how)) if every else None
+            return fix(file, text, partial(rehearse, pace=None if every else pace), policy, explored)
+        text = read_bytes(Path(file), file, RUNBOOK_FILE) if text is None else text  # once: it may be a pipe
+        found = rehearse(text)
     for line in found.remarks:
         note(line)
     if out is not None:
         _write(out, found)
-    begun = time.monotonic()
-    result = search_all(found, *how, since=begun) if every else None
+    result = explore(found) if every else None
+    verdict = None if every else api.run(found, seed=seed, policy=policy)
+    conditions, worst = Owners()
+    if result is None or result.passed:
+        with _wrong_input(under):
+            conditions, worst = other_owners(
+                found,
+                under,
+                lambda other: rehearse(text, cluster=other),
+                every=any_owner,
+                policy=policy,
+                seed=seed,
+                verdict=verdict,
+                explore=explore if every and any_owner else None,
+            )
+    if any_owner and worst is not None:
+        found, result, verdict = worst, explore(worst) if every else None, None
+        if out is not None:
+            _write(out, found)
     meanwhile: dict[str, Check] = {}
     for what, other in disturbances(found, policy) if disturbed else ():
         if not any(each is not None and each.interrupted for each in (result, *meanwhile.values())):
-            meanwhile[what] = search_all(other, *how, since=begun)  # --within is the time of the whole call
+            meanwhile[what] = search_all(other, *how, since=begun)
     if result is not None and page is None:
-        return _tell(file, found, result, meanwhile, form, as_json=as_json)
-    verdict = api.run(found, seed=seed, policy=policy)
+        return _tell(file, result, meanwhile, conditions, form, as_json=as_json)
+    verdict = verdict or api.run(found, seed=seed, policy=policy)
     verdict.file = file
-    talk = taken_for_talk(found)
+    talk = without(taken_for_talk(found), verdict.unresolved)
     if page is not None:
-        given = _given(file, text)
+        given = text_of(text, file).replace("\r\n", "\n")
         better = None
-        if status([verdict]) == 1:
+        if verdict.passed is False and not conditions:  # a correction for one owner would break it for the other
             with runs_of(under):
                 made, then = corrected(given, rehearse, policy)
-            better = made if status([then]) == 0 else None
+            better = made if then.passed else None
         proved = result is None or all(each.passed for each in (result, *meanwhile.values()))
-        shown = procedure_page(
-            verdict, given, better, _rests_on(under, pace, file, result, meanwhile), talk, proved=proved
-        )
+        rests_on = _rests_on(under, pace, file, result, meanwhile)
+        shown = procedure_page(verdict, given, better, rests_on, talk, proved=proved, conditions=conditions)
         write(page, shown.encode("utf-8", "surrogatepass"))
     if result is not None:
-        return _tell(file, found, result, meanwhile, form, as_json=as_json)
+        return _tell(file, result, meanwhile, conditions, form, as_json=as_json)
     if form is not None:
-        _print_findings(list(findings(verdict)), file, talk, form)
+        _print_findings(list(findings(verdict)), notes(verdict.assumptions, conditions), file, talk, form)
     elif as_json:
-        print_json([{**verdict.to_json(), **talk_as_json(talk)}])
+        print_json([{**verdict.to_json(), **talk_as_json(talk), **_conditions_as_json(conditions)}])
     else:
-        show_runbook(verdict, console(), talk)
+        show_runbook(verdict, console(), talk, conditions)
     return status([verdict])
 
 
-def _print_findings(found: list[Finding], file: str, talk: dict[int, str], form: str) -> None:
-    for line in talk_as_lines(talk, file):
+@contextmanager
+def _wrong_input(cluster: Scenario) -> Iterator[None]:
+    """End the call with one line where the procedure or an input cannot be used."""
+    try:
+        with runs_of(cluster):
+            yield
+    except ScenarioError as error:
+        fail(str(error))
+    except InputError as error:
+        fail(f"failsim: {error}" if error.name == "arguments" else f"failsim: --{error}")
+
+
+def _conditions_as_json(conditions: Sequence[OwnerCondition]) -> dict[str, Any]:
+    return {"owner_conditions": [each.to_json() for each in conditions]} if conditions else {}
+
+
+def _print_findings(found: list[Finding], noted: list[Finding], file: str, talk: Talk, form: str) -> None:
+    for line in (*talk_as_lines(talk, file), *as_lines(noted if form == "lines" else (), file)):
         note(line)  # no finding: a CI may fail on any
-    for line in as_lines(found, file) if form == "lines" else [json.dumps(as_sarif(found, file), indent=2)]:
+    for line in as_lines(found, file) if form == "lines" else [json.dumps(as_sarif(found, file, noted), indent=2)]:
         click.echo(line)
 
 
@@ -236,12 +278,6 @@ def _shortest(result: Check) -> Iterator[Verdict]:
     fates = (shown for writes in result.writes.values() for shown in writes.fates.values())
     for token in dict.fromkeys(shown.replay for shown in (*result.failing.values(), *fates) if shown.replay):
         yield api.replay(token, result.scenario)
-
-
-def _given(file: str, text: bytes | None) -> str:
-    """The procedure's text, with line feeds."""
-    data = read_bytes(Path(file), file, RUNBOOK_FILE) if text is None else text
-    return text_of(data, file).replace("\r\n", "\n")
 
 
 def _rests_on(
@@ -272,20 +308,29 @@ def _write(name: str, scenario: Scenario) -> None:
 
 
 def _tell(
-    name: str, scenario: Scenario, result: Check, meanwhile: dict[str, Check], form: str | None, *, as_json: bool
+    name: str,
+    result: Check,
+    meanwhile: dict[str, Check],
+    conditions: Sequence[OwnerCondition],
+    form: str | None,
+    *,
+    as_json: bool,
 ) -> int:
     """Show what all schedules come to, and those in which something disturbs the change."""
-    talk = taken_for_talk(scenario)
-    document = {**result.to_json(), "file": name, **talk_as_json(talk)}
+    scenario, results = result.scenario, [result, *meanwhile.values()]
+    talk = without(taken_for_talk(scenario), result.unresolved)
     others = {what: other.to_json() for what, other in meanwhile.items()}
-    results = [result, *meanwhile.values()]
+    document = {**result.to_json(), "file": name, **talk_as_json(talk), **_conditions_as_json(conditions)}
+    document |= {"disturbed": others} if others else {}
     if form is not None:
         runs = (run for each in results if each is result or each.failing for run in _shortest(each))
         broken = (why for each in results for why, shown in each.failing.items() if not shown.replay)
-        left = (*broken, *(line for each in results for line in each.left))
-        _print_findings(of_schedules(runs, left), name, talk, form)
+        left = (*broken, *(line for each in results for line in each.unfinished))
+        unresolved = (entry for each in results for entry in each.unresolved)
+        found = of_schedules(runs, left, unresolved, result.not_reached)
+        _print_findings(found, notes(result.assumptions, conditions), name, talk, form)
     elif as_json:
-        print_json([{**document, **({"disturbed": others} if others else {})}])
+        print_json([document])
     else:
         bounds = document["bounds"]
         bounds["windows"] = {each: span for each, span in bounds["windows"].items() if not each.startswith("step/")}
@@ -293,6 +338,7 @@ def _tell(
         if others:
             show_disturbed(others, console())
         show_talk(talk, console())
+        show_conditions(conditions, console())
     if results[-1].interrupted:
         return interrupted(name, results[-1])
-    return status_of(*(each.passed for each in results))
+    return exit_code(*(each.passed for each in results))

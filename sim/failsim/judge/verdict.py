@@ -94,9 +94,11 @@ class WriteVerdict:
     def to_json(self) -> dict[str, Any]:
         """The write as `run --json` has it."""
         seconds = None if self.undone_at is None else self.undone_at / 1_000_000
+        location = self.location
         return {
             "id": self.id,
             "label": self.label,
+            **({**location.to_json(), "location": str(location)} if location is not None and location.file else {}),
             "at": self.at / 1_000_000,
             "by": self.by,
             "node": self.node,
@@ -408,10 +410,11 @@ class Verdict:
 
     @cached_property
     def undecided(self) -> tuple[str, ...]:
-        """The same in words, a line each. With one of them there is no tick, whatever expectations hold."""
+        """The same in words, a line each, with its remedy. With one of them there is no tick, whatever expectations hold."""
         ran = {write.location for write in self.writes} if self.unresolved else set()
         return tuple(
             f"{each.location} {'is in doubt' if each.location in ran else 'was not run'}: {each.text} ({each.why})"
+            + (f"; {each.remedy}" if each.remedy else "")
             for each in self.unresolved
         )
 

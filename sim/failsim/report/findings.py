@@ -2,81 +2,117 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import PurePath
-from typing import Any
+from typing import Any, NamedTuple
 
+from failsim.history.account import Entry, Location
 from failsim.history.verdict import Fate
+from failsim.judge.conditions import OwnerCondition
+from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict
+from failsim.report import account
 
-_LINE = re.compile(r"line (\d+)")
-_HARMLESS = (Fate.KEPT, Fate.SUPERSEDED)
-WARNING, NOT_RUN = "warning", "not run"
-"""What is found besides fates: a write that may not be meant, though it survives, and a line that was not run."""
+WARNING, NOT_RUN, NOT_REACHED = "warning", "not run", "not reached"
+"""What is found besides fates: a write that may not be meant, an unresolved command, and one that was not reached."""
 
-NOT_DECIDED = "not decided"
-"""What a search of every schedule has left."""
+FAILED, NOT_DECIDED = "failed", "not decided"
+"""A failure that is about no write or command, and what a search of every schedule has left."""
 
-Finding = tuple[int, str, str]
+ASSUMED, OWNER = "assumed", "owner"
+"""The notes on a result: an assumption, and an owner on which a pass depends. They are no findings."""
+
+TOP = Location(1)
+"""Where a finding is reported that belongs to no line."""
+
+
+class Finding(NamedTuple):
+    """`rule`: a fate, or one of the names above."""
+
+    location: Location
+    rule: str
+    message: str
+
 
 SCHEMA = "https://json.schemastore.org/sarif-2.1.0.json"
 
 
 def findings(verdict: Verdict) -> Iterator[Finding]:
-    """The line, what became of it, and why: what does not survive, may not be meant, or was not run."""
+    """What does not survive, is rejected, may not be meant, or was not run."""
     for write in verdict.writes:
-        if write.fate not in _HARMLESS:
+        if not write.survives:
             value = "" if write.value is None else f"\\{write.value or '(default)'}"
-            yield _line(write.label), str(write.fate), f"{write.key}{value}: {write.why[-1]}"
-    yield from ((_line(label), WARNING, said) for label, said in verdict.warnings)
-    yield from ((line.line, NOT_RUN, f"{line.text} ({line.why})") for line in verdict.passed_over)
+            yield Finding(write.location or TOP, str(write.fate), f"{write.key}{value}: {write.why[-1]}")
+    for failure in verdict.failed:
+        if failure.subject is Subject.COMMANDS:
+            yield Finding(failure.location or TOP, str(Fate.REJECTED), failure.why)
+        elif failure.write is None:
+            yield Finding(failure.location or TOP, FAILED, str(failure))
+    yield from (Finding(location or TOP, WARNING, said) for _, location, said in account.warnings(verdict))
+    yield from _of_entries(verdict.unresolved, NOT_RUN)
+    yield from _of_entries(verdict.not_reached, NOT_REACHED)
 
 
-def of_schedules(verdicts: Iterable[Verdict], left: Iterable[str]) -> list[Finding]:
-    """What several runs find, each fate of a line as the first tells it, and what their search has `left`."""
+def _of_entries(entries: Iterable[Entry], rule: str) -> Iterable[Finding]:
+    found = (Finding(each.location if each.location.line else TOP, rule, account.described(each)) for each in entries)
+    return dict.fromkeys(found)
+
+
+def of_schedules(
+    verdicts: Iterable[Verdict],
+    left: Iterable[str],
+    unresolved: Iterable[Entry] = (),
+    not_reached: Iterable[Entry] = (),
+) -> list[Finding]:
+    """What several runs find, each fate of a line as the first tells it; their search's account, and what it `left`."""
     found: list[Finding] = []
     for verdict in verdicts:
         known = {each[:2] for each in found}
-        found += [each for each in findings(verdict) if each[:2] not in known]
-    for said in left:
-        found.append((_line(said), NOT_RUN, said.partition(": ")[2]) if _LINE.match(said) else (1, NOT_DECIDED, said))
+        found += [each for each in findings(verdict) if each[:2] not in known and each.rule != NOT_REACHED]
+    found += [*_of_entries(unresolved, NOT_RUN), *_of_entries(not_reached, NOT_REACHED)]
+    found += [Finding(TOP, NOT_DECIDED, said) for said in left]
     return list(dict.fromkeys(found))
 
 
-def _line(label: str | None) -> int:
-    found = _LINE.match(label or "")
-    return int(found[1]) if found else 1
+def notes(assumptions: Iterable[Entry], conditions: Iterable[OwnerCondition] = ()) -> list[Finding]:
+    """What a result rests on. These are kept apart from findings, because a CI may fail on any finding."""
+    owners = (Finding(TOP, OWNER, account.in_a_line(each)) for each in conditions)
+    return [*_of_entries(assumptions, ASSUMED), *owners]
+
+
+def _placed(finding: Finding, file: str) -> tuple[str, str]:
+    """The file of a finding and its message. A called file is beside the procedure."""
+    location, _, message = finding
+    if not location.file:
+        return file, message
+    path = PurePath(file)
+    return str(path.parent / location.file), f"{message} (called from {path.name} line {location.called_at})"
 
 
 def as_lines(found: Iterable[Finding], file: str) -> Iterator[str]:
     """`change.ps1:14:1: lost: ...`, as compilers write it."""
-    for line, fate, why in found:
-        yield f"{file}:{line}:1: {fate}: {why}"
+    for each in found:
+        where, message = _placed(each, file)
+        yield f"{where}:{each.location.line}:1: {'note: ' * (each.rule in (ASSUMED, OWNER))}{each.rule}: {message}"
 
 
-def as_sarif(found: Sequence[Finding], file: str) -> dict[str, Any]:
-    """The same as a document of SARIF 2.1.0."""
-    where = PurePath(file).as_posix()
+def as_sarif(found: Sequence[Finding], file: str, noted: Sequence[Finding] = ()) -> dict[str, Any]:
+    """The same as a document of SARIF 2.1.0. The notes are notifications of the invocation."""
+
+    def entry(finding: Finding, level: str) -> dict[str, Any]:
+        where, message = _placed(finding, file)
+        region = {"startLine": finding.location.line, "startColumn": 1}
+        physical = {"artifactLocation": {"uri": PurePath(where).as_posix()}, "region": region}
+        return {"level": level, "message": {"text": message}, "locations": [{"physicalLocation": physical}]}
+
+    mild = (WARNING, NOT_RUN, NOT_REACHED, NOT_DECIDED)
     results = [
-        {
-            "ruleId": fate.replace(" ", "-"),
-            "level": "warning" if fate in (WARNING, NOT_RUN, NOT_DECIDED) else "error",
-            "message": {"text": why},
-            "locations": [
-                {
-                    "physicalLocation": {
-                        "artifactLocation": {"uri": where},
-                        "region": {"startLine": line, "startColumn": 1},
-                    }
-                }
-            ],
-        }
-        for line, fate, why in found
+        {"ruleId": each.rule.replace(" ", "-"), **entry(each, "warning" if each.rule in mild else "error")}
+        for each in found
     ]
-    rules = [{"id": each.replace(" ", "-")} for each in dict.fromkeys(fate for _, fate, _ in found)]
-    return {
-        "$schema": SCHEMA,
-        "version": "2.1.0",
-        "runs": [{"tool": {"driver": {"name": "failsim", "rules": rules}}, "results": results}],
-    }
+    rules = [{"id": rule} for rule in dict.fromkeys(each["ruleId"] for each in results)]
+    run: dict[str, Any] = {"tool": {"driver": {"name": "failsim", "rules": rules}}, "results": results}
+    if noted:
+        notifications = [{"descriptor": {"id": each.rule}, **entry(each, "note")} for each in noted]
+        run["invocations"] = [{"executionSuccessful": True, "toolExecutionNotifications": notifications}]
+    return {"$schema": SCHEMA, "version": "2.1.0", "runs": [run]}

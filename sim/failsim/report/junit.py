@@ -7,14 +7,17 @@ Never:  a duration. Simulated time is no duration of a test, and the clock on th
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from pathlib import PurePath
 from xml.etree import ElementTree
 
+from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict
+from failsim.report.account import notes
 from failsim.report.story import story
 
 HEADER = '<?xml version="1.0" encoding="UTF-8"?>'
+EVERY_STEP = "every step is run"
 
 
 def junit(verdicts: Iterable[Verdict]) -> bytes:
@@ -35,7 +38,7 @@ def junit(verdicts: Iterable[Verdict]) -> bytes:
 
 
 def _suite(verdict: Verdict) -> ElementTree.Element:
-    cases = dict(_cases(verdict))
+    cases = _cases(verdict)
     failed = sum(bool(failures) for failures in cases.values())
     suite = ElementTree.Element(
         "testsuite",
@@ -58,6 +61,8 @@ def _suite(verdict: Verdict) -> ElementTree.Element:
         if failures:
             failure = ElementTree.SubElement(case, "failure", type="expectation", message=xml("; ".join(failures)))
             failure.text = xml("\n".join(story(verdict, failures)))
+    if noted := notes(verdict):
+        ElementTree.SubElement(suite, "system-out").text = xml("\n".join(noted))
     return suite
 
 
@@ -66,20 +71,21 @@ def _class(verdict: Verdict) -> str:
     return PurePath(verdict.file.replace("\\", "/")).stem or "scenario"
 
 
-def _cases(verdict: Verdict) -> Iterator[tuple[str, list[str]]]:
+def _cases(verdict: Verdict) -> dict[str, list[str]]:
     """Each thing that is expected, and how it fails; first that every step is run."""
     expect = verdict.begin.expect
-    names = [f"writes: {label}" for label in expect.writes]
-    names += [f"resources: {name}" for name in expect.resources]
-    names += [f"registry: {node}" for node in dict.fromkeys(each.node for each in expect.registry)]
-    names += ["events"] if expect.events is not None else []
-    names += ["anomalies"] if expect.anomalies is not None else []
-    left = list(verdict.failures)
-    for name in sorted(names, key=len, reverse=True):
-        left = [failure for failure in left if not failure.startswith(f"{name}: ")]
-    yield "every step is run", [*left, *verdict.undecided]
-    for name in names:
-        yield name, [failure for failure in verdict.failures if failure.startswith(f"{name}: ")]
+    labels = (*expect.writes, *(verdict.writes.labels if expect.changes is not None else ()))
+    names = [f"{Subject.WRITES}: {label}" for label in labels]
+    names += [f"{Subject.RESOURCES}: {name}" for name in expect.resources]
+    names += [f"{Subject.REGISTRY}: {each.node}" for each in expect.registry]
+    names += [str(Subject.EVENTS)] if expect.events is not None else []
+    names += [str(Subject.ANOMALIES)] if expect.anomalies is not None else []
+    cases: dict[str, list[str]] = {name: [] for name in (EVERY_STEP, *names)}
+    for failure in verdict.failed:
+        name = f"{failure.subject}: {failure.name}" if failure.name else str(failure.subject)
+        cases[name if name in cases else EVERY_STEP].append(str(failure))
+    cases[EVERY_STEP] += verdict.undecided
+    return cases
 
 
 def xml(text: str) -> str:

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from failsim.history.events import End
 from failsim.judge.telling import clock
 from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.report import account
 
 _SPECIAL = re.compile(r"([`*_\[\]<>|~#&$]|\\(?=[!-/:-@\[-`{-~]))")
 
@@ -44,7 +45,7 @@ def block(lines: tuple[str, ...]) -> Iterator[str]:
 
 def name_of(write: WriteVerdict) -> str:
     """What people call a write: its label, and of several with one label which."""
-    return write.label if write.label is not None else f"write {write.id}"
+    return f"write {write.id}" if write.label is None else account.source(write.label, write.location)
 
 
 def fate_of(write: WriteVerdict) -> str:
@@ -62,6 +63,8 @@ def _lines(verdict: Verdict) -> Iterator[str]:
     yield ""
     yield from _outcome(verdict)
     yield ""
+    for note in account.notes(verdict):
+        yield from (prose(note), "")
     seed = "" if begin.seed is None else f", seed {begin.seed}"
     where = f"{code(verdict.file)}: " if verdict.file else ""
     settings = f"profile {begin.profile}, policy {begin.policy}{seed}"
@@ -81,8 +84,8 @@ def _lines(verdict: Verdict) -> Iterator[str]:
 
 
 def _outcome(verdict: Verdict) -> Iterator[str]:
-    if verdict.failures or verdict.undecided:
-        yield "**Not as expected:**" if verdict.failures else "**Not decided:**"
+    if not verdict.passed:
+        yield "**Not as expected:**" if verdict.passed is False else "**Not decided:**"
         yield ""
         yield from (f"- {prose(failure)}" for failure in (*verdict.failures, *verdict.undecided))
         return

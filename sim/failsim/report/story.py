@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterator
 
-from failsim.history.verdict import Fate
+from failsim.judge.expectations import Subject
 from failsim.judge.telling import clock
 from failsim.judge.verdict import Verdict, WriteVerdict
 
@@ -20,8 +20,9 @@ SHOWN = 12
 def story(verdict: Verdict, failures: Collection[str]) -> Iterator[str]:
     """The failures, and the stories of the writes that they are about (of none in particular: of all not kept)."""
     yield from failures
-    named = [write for write in verdict.told if any(_about(failure, write) for failure in failures)]
-    told = named or [write for write in verdict.told if write.fate not in (Fate.KEPT, Fate.SUPERSEDED)]
+    labels = {each.name for each in verdict.failed if each.subject is Subject.WRITES and str(each) in failures}
+    named = [write for write in verdict.told if write.label in labels]
+    told = named or [write for write in verdict.told if not write.survives]
     for write in told:
         yield ""
         yield from _told(write, _name(write, told))
@@ -87,10 +88,6 @@ def _golden(verdict: Verdict) -> Iterator[str]:
 
 def _values(values: dict[str, object]) -> str:
     return _line(", ".join(f"{name} = {value!r}" for name, value in values.items()) or "no values")
-
-
-def _about(failure: str, write: WriteVerdict) -> bool:
-    return write.label is not None and failure.startswith(f"writes: {write.label}: ")
 
 
 def _name(write: WriteVerdict, told: Collection[WriteVerdict]) -> str:

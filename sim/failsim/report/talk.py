@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from types import MappingProxyType
 from typing import Any
 
+from failsim.history.account import Entry
 from failsim.report.terminal import say
 from rich.console import Console
 
@@ -14,6 +15,12 @@ Talk = Mapping[int, str]
 
 NO_TALK: Talk = MappingProxyType({})
 TAKEN = "taken for talk"
+
+
+def without(talk: Talk, unresolved: Iterable[Entry]) -> dict[int, str]:
+    """The talk that stayed talk: a sentence becomes unresolved where an edit would be lost at its point in the run."""
+    lines = {each.location.main_line for each in unresolved}
+    return {line: text for line, text in talk.items() if line not in lines}
 
 
 def show_talk(talk: Talk, out: Console) -> None:

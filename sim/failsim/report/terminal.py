@@ -8,16 +8,19 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import IO
 
 from failsim.history import events
+from failsim.history.account import Entry
 from failsim.history.events import AnyEvent, Change
 from failsim.history.verdict import Fate
+from failsim.judge.conditions import OwnerCondition
 from failsim.judge.telling import MANY, clock, enumerated
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.why import of_misfit
 from failsim.registry import KeyPath
+from failsim.report import account
 from rich.console import Console
 from rich.table import Table
 from rich.text import Text
@@ -102,6 +105,7 @@ NOTHING_EXPECTED = "Nothing was expected; 'expect:' in the scenario says what mu
 def outcome(verdict: Verdict, out: Console) -> None:
     """Whether it is as expected, and what is not."""
     sign = signs(out)
+    show_notes(verdict.not_reached, verdict.assumptions, out)
     if not verdict.failures and not verdict.begin.expect.stated:
         say(out, NOTHING_EXPECTED, style="yellow")
     elif verdict.passed:
@@ -110,6 +114,22 @@ def outcome(verdict: Verdict, out: Console) -> None:
         say(out, f"{sign['bad']} {failure}", style="bold red")
     for line in verdict.undecided:
         say(out, f"{sign['bad']} not decided: {line}", style="yellow", hang=2)
+
+
+def show_notes(not_reached: Iterable[Entry], assumptions: Iterable[Entry], out: Console) -> None:
+    """The commands that were not reached, and what the result assumes."""
+    for line in account.not_reached(not_reached):
+        say(out, line, style="yellow", hang=2)
+    for line in account.assumed(assumptions):
+        say(out, line, hang=2)
+
+
+def show_conditions(conditions: Iterable[OwnerCondition], out: Console) -> None:
+    """The owners on which a pass depends, each with the guard to add."""
+    for condition in conditions:
+        say(out, account.depends(condition), style="yellow", hang=2)
+        if condition.others:
+            command(out, condition.guard, indent=4)
 
 
 def say(out: Console, text: str, *, style: str = "", indent: int = 0, hang: int = 0) -> None:
@@ -196,9 +216,10 @@ def _name(write: WriteVerdict, shared: Counter[str | None]) -> str:
     """Its label; where several writes have the same, which of them it is."""
     if write.label is None:
         return f"write {write.id}"
+    name = account.source(write.label, write.location)
     if shared[write.label] == 1:
-        return write.label
-    return f"{write.label}: {write.key if write.value is None else write.value or '(default)'}"
+        return name
+    return f"{name}: {write.key if write.value is None else write.value or '(default)'}"
 
 
 def _write(write: WriteVerdict, name: str, out: Console) -> None:

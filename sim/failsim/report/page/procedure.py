@@ -6,18 +6,29 @@ Below that stands the run, as on every page. Holds: plain HTML, readable where n
 from __future__ import annotations
 
 import html
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from difflib import SequenceMatcher
+from typing import NamedTuple
 
+from failsim.history.account import Entry, Location
 from failsim.history.verdict import Fate
+from failsim.judge.conditions import OwnerCondition
 from failsim.judge.verdict import Verdict
+from failsim.report import account
 from failsim.report.page import document
 from failsim.report.page.legible import legible
 from failsim.report.talk import NO_TALK, TAKEN, Talk
 
-_LINE = re.compile(r"line (\d+)")
-_GOOD = (Fate.KEPT, Fate.SUPERSEDED)
+
+class _Mark(NamedTuple):
+    """What became of a line. `kind`: its class in the style sheet."""
+
+    kind: str
+    outcome: str
+    why: str
+
+
+_RANK = ("", "passed", "failed")
 
 
 def procedure_page(
@@ -28,18 +39,26 @@ def procedure_page(
     talk: Talk = NO_TALK,
     *,
     proved: bool = True,
+    conditions: Sequence[OwnerCondition] = (),
 ) -> str:
     """`corrected`: the text that loses nothing, where this one does; `rests_on`: what was assumed and explored.
 
-    `proved`: no check has failed, or stayed undecided.
+    `proved`: no check has failed, or stayed undecided. `conditions`: the owners on which a pass depends.
     """
     lines = text.splitlines()
     told = _told(verdict)
     parts = [
         '<section class="panel"><div class="panel-head"><h2>Line by line</h2>'
-        f'<span class="note">{_text(_summary(verdict, proved=proved))}</span></div>\n'
+        f'<span class="note">{_text(_summary(verdict, conditions, proved=proved))}</span></div>\n'
         f'<table class="procedure"><tbody>\n{"".join(_rows(lines, told, talk))}</tbody></table></section>\n'
     ]
+    for each in conditions:
+        guard = f"<pre>{_text(each.guard)}</pre>" if each.others else ""
+        parts.append(
+            f'<section class="panel"><h2>Owner of {_text(each.role)}</h2>'
+            f"<p>{_text(account.depends(each))}</p>{guard}</section>\n"
+        )
+    rests_on = [*rests_on, *account.assumed(verdict.assumptions)]
     if corrected is not None:
         made = "".join(_marked(lines, corrected.splitlines()))
         parts.append(
@@ -57,37 +76,51 @@ def procedure_page(
     )
 
 
-def _summary(verdict: Verdict, *, proved: bool) -> str:
-    gone = {write.label for write in verdict.writes if write.fate not in _GOOD}
-    if gone:
-        return "Not every change survives the next failover."
-    if verdict.passed_over:
+def _summary(verdict: Verdict, conditions: Sequence[OwnerCondition], *, proved: bool) -> str:
+    if verdict.passed is None:
         return "Nothing is promised: not every line was run."
-    if verdict.failures:
+    if not verdict.passed:
+        if not all(write.survives for write in verdict.writes):
+            return "Not every change survives the next failover."
         return f"It does not do what it says: {verdict.failures[0]}"
     if not proved:
         return "This run loses nothing, but that is not proved of every schedule: see what this rests on."
-    return "Every change survives the next failover." if verdict.writes else "No line writes to a registry."
+    if not verdict.writes:
+        return account.without_writes(verdict)
+    owners = " and ".join(f"{each.owner} owns {each.role}" for each in conditions if each.others)
+    return f"Every change survives the next failover{f', if {owners}' if owners else ''}."
 
 
-def _told(verdict: Verdict) -> dict[int, tuple[str, str]]:
-    """What became of each line: the worst fate of its writes and the reason, or that it was not run."""
-    told: dict[int, tuple[str, str]] = {}
+def _told(verdict: Verdict) -> dict[int, _Mark]:
+    """What became of each line: the first of its worst outcomes. A called file counts at the line that calls it."""
+    told: dict[int, _Mark] = {}
+
+    def mark(location: Location | None, kind: str, outcome: str, why: str) -> None:
+        if location is None:
+            return
+        before = told.get(location.main_line)
+        if before is None or _RANK.index(kind) > _RANK.index(before.kind):
+            told[location.main_line] = _Mark(kind, outcome, f"{location}: {why}" if location.file and why else why)
+
     for write in verdict.writes:
-        found = _LINE.match(write.label or "")
-        number = int(found[1]) if found else 0
-        if number not in told or (told[number][0] in _GOOD and write.fate not in _GOOD):
-            told[number] = str(write.fate), write.doubt or ("" if write.fate in _GOOD else write.why[-1])
-    for each in verdict.passed_over:
-        if each.line not in told or told[each.line][0] in _GOOD:
-            told[each.line] = "in doubt" if each.line in told else "not run", each.why
+        why = write.doubt or ("" if write.survives else write.why[-1])
+        mark(write.location, "passed" if write.survives else "failed", str(write.fate), why)
+    for failure in verdict.failed:
+        mark(failure.location, "failed", str(Fate.REJECTED), failure.why)
+    for each in verdict.unresolved:
+        mark(each.location, "failed", "in doubt" if each.location.main_line in told else "not run", _reason(each))
+    for each in (*verdict.not_reached, *verdict.assumptions):
+        mark(each.location, "", str(each.status), _reason(each))
     return told
 
 
-def _rows(lines: Sequence[str], told: dict[int, tuple[str, str]], talk: Talk) -> Iterator[str]:
+def _reason(entry: Entry) -> str:
+    return f"{entry.why}; {entry.remedy}" if entry.remedy else entry.why
+
+
+def _rows(lines: Sequence[str], told: dict[int, _Mark], talk: Talk) -> Iterator[str]:
     for number, line in enumerate(lines, 1):
-        fate, why = told.get(number, ("", ""))
-        kind = "" if not fate else " passed" if fate in _GOOD else " failed"
+        kind, fate, why = told.get(number, _Mark("", "", ""))
         note = f'<span class="note">{_text(why)}</span>' if why else ""
         if number in talk and (fate or talk[number] != " ".join(line.split())):
             note += f'<span class="note">{TAKEN}: {_text(talk[number])}</span>'
@@ -95,7 +128,7 @@ def _rows(lines: Sequence[str], told: dict[int, tuple[str, str]], talk: Talk) ->
             fate = "talk"
         yield (
             f'<tr><td class="tally">{number}</td><td><code>{_text(line) or "&nbsp;"}</code>{note}</td>'
-            f'<td class="outcome{kind}">{fate}</td></tr>\n'
+            f'<td class="{f"outcome {kind}".strip()}">{fate}</td></tr>\n'
         )
 
 

@@ -1,0 +1,39 @@
+"""What a pass depends on: the node that owns a role when the procedure starts."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from msgspec import Struct
+
+
+class OtherOwner(Struct, frozen=True):
+    """An owner with which the procedure fails (`passed` False) or is inconclusive (None), and the first reason."""
+
+    node: str
+    passed: bool | None
+    why: str
+
+
+class OwnerCondition(Struct, frozen=True, kw_only=True):
+    """The procedure passes when `owner` owns `role`, and not with the `others`. `untried`: owners that were left out.
+
+    `guard`: the line to add. In a script it stops the run on any other owner; in a ticket it says where to type.
+    """
+
+    role: str
+    owner: str
+    others: tuple[OtherOwner, ...]
+    untried: tuple[str, ...] = ()
+    guard: str
+    is_script: bool
+
+    def to_json(self) -> dict[str, Any]:
+        """Its entry under `owner_conditions`."""
+        return {
+            "role": self.role,
+            "owner": self.owner,
+            "others": [{"owner": each.node, "passed": each.passed, "why": each.why} for each in self.others],
+            "untried": list(self.untried),
+            "guard": self.guard,
+        }

@@ -1,0 +1,82 @@
+"""The wording that all reports share: where a write comes from, the account of commands, and owner conditions."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from failsim.history.account import Entry, Location
+from failsim.judge.conditions import OwnerCondition
+from failsim.judge.doubts import left_out
+from failsim.judge.telling import enumerated
+from failsim.judge.verdict import Verdict
+
+
+def source(label: str, location: Location | None) -> str:
+    """A command's label. For a command in a called file, that file and its line come first."""
+    return label if location is None or not location.file else f"{location} (called from {label})"
+
+
+def warnings(verdict: Verdict) -> Iterator[tuple[str | None, Location | None, str]]:
+    """`Verdict.warnings` with the location of each command."""
+    monitor = verdict.monitor
+    found = [(write.label, write.location, write.doubt) for write in verdict.told if write.doubt is not None]
+    for command, said in left_out(verdict.history).items():
+        found.append((monitor.commands[command].label, monitor.locations.get(command), said))
+    return iter(dict.fromkeys(found))
+
+
+def described(entry: Entry) -> str:
+    """The command, the reason for its status, and the remedy if it has one."""
+    return f"{entry.text} ({entry.why})" + (f"; {entry.remedy}" if entry.remedy else "")
+
+
+def not_reached(entries: Iterable[Entry]) -> list[str]:
+    """A warning for each command that did not run for a known reason."""
+    return list(dict.fromkeys(f"Warning: {each.location} was not reached: {described(each)}" for each in entries))
+
+
+def assumed(entries: Iterable[Entry]) -> list[str]:
+    """A line for each assumption."""
+    lines = (f"Assumed: {f'{each.location}: ' if each.location.line else ''}{described(each)}" for each in entries)
+    return list(dict.fromkeys(lines))
+
+
+def notes(verdict: Verdict) -> list[str]:
+    """The part of the account that does not change the result: warnings, then assumptions."""
+    return [*not_reached(verdict.not_reached), *assumed(verdict.assumptions)]
+
+
+def without_writes(verdict: Verdict) -> str:
+    """The summary of a procedure that passes and writes nothing."""
+    if verdict.not_reached:
+        changed = any(command.is_change for command in verdict.monitor.commands.values())
+        what = "no registry key" if changed else "nothing"
+        return f"The script changed {what}: {verdict.not_reached[0].location} did not run."
+    if verdict.assumptions:
+        return "Under these assumptions, no registry key is changed."
+    return "No line writes to a registry: there is nothing that a failover could undo."
+
+
+def depends(condition: OwnerCondition) -> str:
+    """What an owner condition says, up to its guard."""
+    role, untried = condition.role, enumerated(list(condition.untried)) if condition.untried else ""
+    if not condition.others:
+        return f"Not checked with {role} on {untried}; --any-owner checks every owner."
+    alike: dict[tuple[bool | None, str], list[str]] = {}
+    for each in condition.others:
+        alike.setdefault((each.passed, each.why), []).append(each.node)
+    others = (
+        f"If {' or '.join(nodes)} owns it, {'the result is inconclusive: ' * (passed is None)}{why.removesuffix('.')}."
+        for (passed, why), nodes in alike.items()
+    )
+    fix = (
+        "To stop the script in that case, add this guard before its first change:"
+        if condition.is_script
+        else "Add this line above the changes, in place of any fixed node name:"
+    )
+    return " ".join((f"The result depends on the owner of {role}: it passes if {condition.owner} owns that role.", *others, fix))
+
+
+def in_a_line(condition: OwnerCondition) -> str:
+    """An owner condition with its guard."""
+    return f"{depends(condition)} {condition.guard}" if condition.others else depends(condition)
