@@ -410,7 +410,7 @@ class Verdict:
 
     @cached_property
     def undecided(self) -> tuple[str, ...]:
-        """The same in words, a line each, with its remedy. With one of them there is no tick, whatever expectations hold."""
+        """The same in words, a line each, with its remedy. Any of them rules out a pass."""
         ran = {write.location for write in self.writes} if self.unresolved else set()
         return tuple(
             f"{each.location} {'is in doubt' if each.location in ran else 'was not run'}: {each.text} ({each.why})"

@@ -74,7 +74,9 @@ def depends(condition: OwnerCondition) -> str:
         if condition.is_script
         else "Add this line above the changes, in place of any fixed node name:"
     )
-    return " ".join((f"The result depends on the owner of {role}: it passes if {condition.owner} owns that role.", *others, fix))
+    return " ".join(
+        (f"The result depends on the owner of {role}: it passes if {condition.owner} owns that role.", *others, fix)
+    )
 
 
 def in_a_line(condition: OwnerCondition) -> str:
