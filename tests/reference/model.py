@@ -954,11 +954,15 @@ class Model:
         if not spans:
             return bare, None
         now = [c for c in spans if c[3] is None]
-        if any(self.kept(w, r, key) for r, key, *_ in now):
+        held = any(self.kept(w, r, key) for r, key, *_ in now)
+        against = [(r, key) for r, key, *_ in now if not self.kept(w, r, key) and not self.agrees(w, r, key)]
+        if held and not against:
             return "kept", None
         undone, replaced = write["undone"], write["replaced"]
         if replaced is not None and (undone is None or replaced < undone[0]):
             return "superseded", None
+        if held:
+            return self.fate_in_dispute(w, against)
         if undone is not None:
             return "lost", self.cause(w, spans, undone[0], undone[1])
         if w in self.doubted:
@@ -969,6 +973,35 @@ class Model:
             return "pending", None
         unread = any(self.kept(w, r, key, guess=True) for r, key, *_ in now)
         return "unknown" if unread else "stranded", self.cause(w, spans, self.tick(), None)
+
+    def fate_in_dispute(self, w: int, against: list[tuple[str, str]]) -> tuple[str, str | None]:
+        """One checkpoint holds the write, and these others do not."""
+        write = self.writes[w]
+        undone = write["undone"]
+        if undone is None:
+            runs = [r for r, _ in against if self.state[r] in ("Online", *PENDING) and self.host(r) == write["node"]]
+            against = [(r, key) for r, key in against if r not in runs]
+        if not against:
+            return "pending", None
+        if all(self.agrees(w, r, key, assumed=True) for r, key in against):
+            return "unknown", "shared-key"
+        return "lost" if undone is not None and undone[1] in self.res else "stranded", "shared-key"
+
+    def agrees(self, w: int, r: str, key: str, *, assumed: bool = False) -> bool:
+        """Whether the checkpoint is known to have equal data, and its host too; or is only assumed to have it."""
+        write = self.writes[w]
+        cell = (write["key"], write["value"])
+        data = write["data"] if write["value"] is not None else write["data"] is not None
+        image = self.restorable(r, key)
+        if image is None or self.datum(image, cell) != data:
+            return False
+        if not self.known(image, self.standing["cpt", r, key], cell):
+            return assumed
+        return not assumed and (self.state[r] != "Online" or self.datum(self.reg[self.host(r)], cell) == data)
+
+    def restorable(self, r: str, key: str) -> Any:
+        newest, previous = self.image.get((r, self.number_of(r, key)), [None, None])
+        return newest if newest is not None else (previous or (None,))[0]
 
     def fate_in_database(self, w: int) -> tuple[str, str | None]:
         write = self.writes[w]
@@ -993,9 +1026,7 @@ class Model:
         write = self.writes[w]
         cell = (write["key"], write["value"])
         data = write["data"] if write["value"] is not None else write["data"] is not None
-        number = self.number_of(r, key)
-        newest, previous = self.image.get((r, number), [None, None])
-        image = newest if newest is not None else (previous or (None,))[0]
+        image = self.restorable(r, key)
         if image is None:
             return False
         made = w in self.standing[write["node"]].get(cell, ())

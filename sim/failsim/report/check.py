@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from failsim.history.account import Location
 from failsim.history.verdict import Fate
 from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.report.terminal import NOTHING_EXPECTED, STYLES, command, replay, say, signs
@@ -117,8 +118,7 @@ def _outcome(document: Document, out: Console) -> None:
     if document["counterexample"]:
         say(out, "The shortest schedule that is not as expected:")
         replay(out, document["counterexample"], indent=4)
-    for left in document["left"]:
-        say(out, f"Not decided: {left}", style="yellow", hang=2)
+    _account(document, out)
     unfinished = len(document["left"]) > len(document.get("passed_over", ()))  # no search resolves a command
     if unfinished and (cures := list(would_finish(document["bounds"]))):
         say(out, f"What would make it finish: {'; or '.join(cures)}.", style="yellow", hang=2)
@@ -133,6 +133,22 @@ def _outcome(document: Document, out: Console) -> None:
         say(out, f"{sign['ok']} every expectation holds in every schedule: there is no other", style="green", hang=2)
         if not document["bounds"]["may"]:
             say(out, "No fault was tried but those of the steps; 'may:' names what could strike at any time.", hang=2)
+
+
+def _account(document: Document, out: Console) -> None:
+    """What is not decided and how to settle it, what no schedule reaches, and what is assumed."""
+    for left in document["left"]:
+        say(out, f"Not decided: {left}", style="yellow", hang=2)
+    for entry in document.get("passed_over", ()):
+        if "remedy" in entry:
+            say(out, f"To settle {_where(entry)}: {entry['remedy']}", indent=2, hang=2)
+    for title, key in (("Not reached in any schedule", "not_reached"), ("Assumed", "assumptions")):
+        for entry in document.get(key, ()):
+            say(out, f"{title}: {_where(entry)}: {entry['text']} ({entry['why']})", style="yellow", hang=2)
+
+
+def _where(entry: Document) -> str:
+    return str(Location(entry.get("called_line", entry["line"]), entry.get("called_file", "")))
 
 
 def show_disturbed(documents: dict[str, Document], out: Console) -> None:
