@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from failsim.shells.powershell import values
+from failsim.shells.powershell import opaque, values
 from failsim.shells.powershell.values import Assumed, Table, Thing, Unknown
 from failsim.shells.windows import ENVIRONMENT, FOLDER, OTHERWISE, otherwise
 
@@ -33,8 +33,11 @@ def _versions(_: Any) -> Table:
 
 
 def _host(_: Any) -> Thing:
-    interface = Thing(f"{_SPACE}.Internal.Host.InternalHostUserInterface", (), "$Host.UI")
-    said = ("Name", "ConsoleHost"), ("Version", values.version(_VERSION)), ("UI", interface)
+    sizes = {name: opaque.thing(f"{_SPACE}.Host.Size") for name in ("BufferSize", "WindowSize")}
+    window = opaque.thing(f"{_SPACE}.Internal.Host.InternalHostRawUserInterface", "*", **sizes)
+    interface = opaque.thing(f"{_SPACE}.Internal.Host.InternalHostUserInterface", RawUI=window)
+    colors = opaque.thing("Microsoft.PowerShell.ConsoleHost+ConsoleColorProxy")
+    said = ("Name", "ConsoleHost"), ("Version", values.version(_VERSION)), ("UI", interface), ("PrivateData", colors)
     return Thing(f"{_SPACE}.Internal.Host.InternalHost", said, "$Host")
 
 

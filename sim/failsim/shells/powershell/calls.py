@@ -6,23 +6,29 @@ Sources:  about_Methods, about_Arrays, about_Hash_Tables, the pages of the types
 
 from __future__ import annotations
 
+import functools
 import re
 from collections.abc import Callable
 from typing import Any
 
-from failsim.shells.powershell import dates, operators, values
+from failsim.shells.powershell import dates, members, operators, values
+from failsim.shells.powershell.enumerations import Member
 from failsim.shells.powershell.formatting import number
 from failsim.shells.powershell.members import MORE, WRITABLE, not_known
 from failsim.shells.powershell.values import (
+    CUSTOM,
+    KEYS,
     NOTHING,
     Array,
     Assumed,
+    Block,
     Char,
     Date,
     Growing,
     Table,
     Thing,
     Trouble,
+    Unclear,
     Unknown,
     convert,
     text_of,
@@ -31,7 +37,12 @@ from failsim.shells.powershell.values import (
 
 def call(of: Any, name: str, given: list[Any]) -> Any:
     """`$of.name(...)`, of a method that asks nobody. Raises Trouble."""
-    found = _called(of, name, given)
+    try:
+        found = _called(of, name, given)
+    except Unclear as unclear:
+        if name.lower() not in PURE:
+            raise
+        return Unknown(unclear.value.why)
     assumed = next((each for each in (of, *given) if type(each) is Assumed), None)
     if assumed is None or not isinstance(of, str):
         return found
@@ -49,11 +60,15 @@ def _called(of: Any, name: str, given: list[Any]) -> Any:
             values.full_name(of),
         )
     if low == "equals" and len(given) == 1:
-        return operators.equal(of, given[0], True)
+        return _same(of, given[0]) or (isinstance(of, int | float) and _is_number(given[0]) and of == given[0])
     if low == "compareto" and len(given) == 1:
         return operators.order(of, given[0], cased=True)
     if low == "gethashcode":
-        return 0
+        return Unknown("depends on a hash code, which is not modelled")
+    if low in ("item", "get_item", "chars") and len(given) == 1 and isinstance(of, Table | list | str):
+        return members.at(of, given[0])
+    if isinstance(of, Table):
+        _check_table(of, low, given)
     tables: tuple[tuple[type | tuple[type, ...], dict[str, Callable[..., Any]]], ...] = (
         (str, _TEXT),
         (Table, _TABLE),
@@ -64,20 +79,50 @@ def _called(of: Any, name: str, given: list[Any]) -> Any:
     )
     for kind, methods in tables:
         if isinstance(of, kind) and low in methods:
-            try:
-                return methods[low](of, *given)
-            except (TypeError, ValueError, IndexError, AttributeError, OverflowError):
-                text = f'Exception calling "{name}" with "{len(given)}" argument(s).'
-                raise Trouble(
-                    "MethodException", text, "System.Management.Automation.MethodInvocationException"
-                ) from None
+            return applied(methods[low], name, given, of)
     if low == "tostring":
         if given and isinstance(of, int | float) and not isinstance(of, bool):
             return number(of, text_of(given[0]))
-        return text_of(of)
+        return Unknown(f"depends on how a {values.type_name(of)} is formatted") if given else text_of(of)
     if isinstance(of, list):
         return _call_each(of, name, given)
     raise _no_method(of, name)
+
+
+def applied(method: Callable[..., Any], name: str, given: list[Any], *of: Any) -> Any:
+    """The result of a library method. Arguments that it does not take are not guessed at. Raises Trouble."""
+    unsupported = Trouble("NotFollowed", f"{name}() is not supported with these arguments")
+    if any(isinstance(each, Block) for each in given) and name.lower() not in MUTATING:
+        raise unsupported
+    try:
+        return method(*of, *given)
+    except (TypeError, AttributeError):
+        raise unsupported from None
+    except (ValueError, IndexError, OverflowError):
+        text = f'Exception calling "{name}" with "{len(given)}" argument(s).'
+        raise Trouble("MethodException", text, "System.Management.Automation.MethodInvocationException") from None
+
+
+def _is_number(value: Any) -> bool:
+    return isinstance(value, int | float) and not isinstance(value, bool)
+
+
+def _same(one: Any, other: Any) -> bool:
+    """`Object.Equals` converts nothing: 1 is not '1'. Raises Unclear."""
+    if isinstance(one, Thing) and one.kind == CUSTOM:
+        return one is other
+    kinds = {values.type_name(each) if type(each) is not Assumed else "String" for each in (one, other)}
+    return operators.equal(one, other, True) and len(kinds) == 1
+
+
+def _check_table(table: Table, method: str, given: list[Any]) -> None:
+    """Raises Trouble for a call that the table refuses, and Unclear for a question that it cannot answer."""
+    if table.ordered and method in ("containskey", "containsvalue", "clone"):
+        raise _no_method(table, method)
+    if method in ("containskey", "contains", "add", "remove", "set_item") and given[:1] == [None]:
+        raise Trouble("ArgumentNullException", "Key cannot be null.", "System.ArgumentNullException")
+    if table.unknown is not None and method in PURE:
+        raise Unclear(table.unknown)
 
 
 def _call_each(of: list[Any], name: str, given: list[Any]) -> Any:
@@ -95,11 +140,16 @@ def _no_method(of: Any, name: str) -> Trouble:
 
 
 def _split(text: str, *by: Any) -> Array:
+    if by and isinstance(by[0], list) and any(len(text_of(mark)) > 1 for mark in by[0]):  # whole strings separate
+        if len(by) != 2:
+            raise TypeError
+        pieces = re.split("|".join(re.escape(text_of(mark)) for mark in by[0] if mark), text)
+        return Array((piece for piece in pieces if piece or text_of(by[1]).lower() in ("none", "0")), "string")
     options = [each for each in by[1:] if not isinstance(each, str) or len(each) > 1]
     marks = by[0] if by else None
     chars = "".join(map(text_of, marks)) if isinstance(marks, list) else text_of(marks)
     chars += "".join(each for each in by[1:] if isinstance(each, str) and len(each) == 1)
-    parts = re.split(f"[{re.escape(chars)}]", text) if chars else text.split()
+    parts = re.split(f"[{re.escape(chars)}]", text) if chars else re.split(r"\s", text)
     most = next((each for each in options if isinstance(each, int)), 0)
     if 0 < most < len(parts):
         start = sum(len(part) + 1 for part in parts[: most - 1])
@@ -125,7 +175,7 @@ def _substring(text: str, start: Any, length: Any = None) -> str:
     return text[first:last]
 
 
-def _replace(text: str, old: Any, new: Any = "") -> str:
+def _replace(text: str, old: Any, new: Any) -> str:
     if not text_of(old):
         raise ValueError
     return text.replace(text_of(old), text_of(new))
@@ -149,9 +199,28 @@ def _pad(side: str) -> Callable[..., str]:
     return pad
 
 
-def _cased(text: Any, more: tuple[Any, ...]) -> str:
-    """Texts are compared letter by letter, or whatever their case where a method is told so."""
-    return text_of(text).lower() if any("ignorecase" in text_of(each).lower() for each in more) else text_of(text)
+def cased(text: Any, more: tuple[Any, ...]) -> str:
+    """A string for comparing: in lowercase if the further argument, a StringComparison or `$true`, says so."""
+    if not more:
+        return text_of(text)
+    how = more[0] if isinstance(more[0], bool) else convert("StringComparison", more[0]).number % 2
+    return text_of(text).lower() if how else text_of(text)
+
+
+def _index_of(text: str, part: Any, *more: Any) -> int:
+    """Numbers are the start and the count; a StringComparison may follow."""
+    limits = [each for each in more if _is_number(each)]
+    how = more[len(limits) :]
+    start = limits[0] if limits else 0
+    if not 0 <= start <= len(text):
+        raise ValueError
+    return cased(text, how).find(cased(part, how), start, start + limits[1] if len(limits) > 1 else None)
+
+
+def _text(text: str, *form: Any) -> Any:
+    if form and isinstance(text, Member):
+        return str(text.number) if text_of(form[0]).lower() == "d" else Unknown("depends on how an enum is formatted")
+    return str(text)
 
 
 _TEXT: dict[str, Callable[..., Any]] = {
@@ -167,15 +236,15 @@ _TEXT: dict[str, Callable[..., Any]] = {
     "trimend": _strip("rstrip"),
     "padleft": _pad("rjust"),
     "padright": _pad("ljust"),
-    "contains": lambda text, part, *more: _cased(part, more) in _cased(text, more),
-    "startswith": lambda text, part, *more: _cased(text, more).startswith(_cased(part, more)),
-    "endswith": lambda text, part, *more: _cased(text, more).endswith(_cased(part, more)),
-    "indexof": lambda text, part, *more: _cased(text, more).find(_cased(part, more)),
+    "contains": lambda text, part, *more: cased(part, more) in cased(text, more),
+    "startswith": lambda text, part, *more: cased(text, more).startswith(cased(part, more)),
+    "endswith": lambda text, part, *more: cased(text, more).endswith(cased(part, more)),
+    "indexof": _index_of,
     "lastindexof": lambda text, part: text.rfind(text_of(part)),
     "insert": lambda text, place, part: text[:place] + text_of(part) + text[place:],
     "remove": lambda text, place, count=None: text[:place] + ("" if count is None else text[place + count :]),
     "tochararray": lambda text: Array((Char(char) for char in text), "char"),
-    "tostring": lambda text, *_: str(text),
+    "tostring": _text,
     "normalize": lambda text: text,
     "clone": lambda text: text,
 }
@@ -188,14 +257,21 @@ def _add_entry(table: Table, key: Any, value: Any) -> Any:
     return NOTHING
 
 
+def _remove_entry(table: Table, key: Any) -> Any:
+    had = table.has(key)
+    table.drop(key)
+    return (table.unknown or had) if table.generic else NOTHING
+
+
 _TABLE: dict[str, Callable[..., Any]] = {
     "containskey": lambda table, key: table.has(key),
     "contains": lambda table, key: table.has(key),
-    "containsvalue": lambda table, wanted: any(operators.equal(value, wanted) for _, value in table.pairs()),
+    "containsvalue": lambda table, wanted: any(_same(value, wanted) for _, value in table.pairs()),
     "add": _add_entry,
-    "remove": lambda table, key: table.drop(key) or NOTHING,
-    "clear": lambda table: table.items.clear() or NOTHING,
-    "clone": lambda table: Table(table.pairs(), ordered=table.ordered),
+    "remove": _remove_entry,
+    "set_item": lambda table, key, value: table.put(key, value) or NOTHING,
+    "clear": lambda table: table.clear() or NOTHING,
+    "clone": lambda table: Table(table.pairs(), cased=table.cased),
     "getenumerator": lambda table: Array(entries(table)),
 }
 
@@ -216,12 +292,20 @@ def _grow(items: list[Any], more: list[Any]) -> Any:
 
 
 def _add(items: Growing, item: Any) -> Any:
-    _grow(items, [item if not items.of else convert(items.of, item)])
+    _grow(items, [item if not items.of or type(item) is Unknown else convert(items.of, item)])
     return NOTHING if items.of else len(items) - 1
 
 
+def _add_range(items: Growing, more: Any) -> Any:
+    if type(more) is Unknown:  # not even their number is known
+        raise Unclear(more)
+    return _grow(items, values.each(more))
+
+
 def place_of(items: list[Any], wanted: Any) -> int:
-    return next((at for at, item in enumerate(items) if operators.equal(item, wanted, True)), -1)
+    kind = getattr(items, "of", "")
+    wanted = convert(kind, wanted) if isinstance(items, Growing) and kind else wanted
+    return next((at for at, item in enumerate(items) if _same(item, wanted)), -1)
 
 
 def _drop(items: Growing, wanted: Any) -> Any:
@@ -235,20 +319,22 @@ _ARRAY: dict[str, Callable[..., Any]] = {
     "contains": lambda items, wanted: place_of(items, wanted) >= 0,
     "indexof": place_of,
     "getvalue": lambda items, place: items[place],
-    "clone": lambda items: Array(items, getattr(items, "of", "object")),
-    "getenumerator": Array,
+    "clone": lambda items: (
+        Array(items, "object" if items.of == KEYS else items.of) if type(items) is Array else Growing(items)
+    ),
+    "getenumerator": lambda items: Array(items),  # noqa: PLW0108 - it takes no other argument
     "getupperbound": lambda items, _: len(items) - 1,
     "tostring": values.full_name,
 }
 _GROWING: dict[str, Callable[..., Any]] = {
     "add": _add,
-    "addrange": lambda items, more: _grow(items, values.each(more)),
+    "addrange": _add_range,
     "remove": _drop,
-    "removeat": lambda items, place: items.pop(place) and NOTHING,
+    "removeat": lambda items, place: items.__delitem__(place) or NOTHING,
     "insert": lambda items, place, item: items.insert(place, item) or NOTHING,
     "clear": lambda items: items.clear() or NOTHING,
     "toarray": lambda items: Array(items, items.of or "object"),
-    "sort": lambda items: items.sort(key=text_of) or NOTHING,
+    "sort": lambda items: items.sort(key=functools.cmp_to_key(operators.order)) or NOTHING,
     "reverse": lambda items: items.reverse() or NOTHING,
 }
 
@@ -267,6 +353,8 @@ _DATE: dict[str, Callable[..., Any]] = {
     "subtract": operators.subtract,
     "tostring": lambda date, form="MM/dd/yyyy HH:mm:ss", *_: dates.written(date, text_of(form)),
     "toshortdatestring": lambda date: dates.written(date, "d"),
+    "tolongdatestring": lambda date: dates.written(date, "D"),
+    "tolongtimestring": lambda date: dates.shown(date, "T"),
     "toshorttimestring": lambda date: dates.shown(date, "t"),
     "touniversaltime": lambda date: date,
     "tolocaltime": lambda date: date,
@@ -316,7 +404,28 @@ _THING: dict[str, Callable[..., Any]] = {
 
 ACTS = ("stop", "start", "kill", "delete", "remove", "set", "create", "change", "invoke", "terminate", "put", "run")
 """How methods begin that do something."""
-MUTATING = frozenset([*_GROWING, "append"]) - {"toarray"}
+MUTATING = frozenset([*_GROWING, "append", "appendline", "appendformat", "set_item"]) - {"toarray"}
 """Methods that change the object that they are called on."""
-PURE = frozenset([*_TEXT, *_ARRAY, *_DATE, *_THING, *_TABLE, "gettype", "equals", "compareto", "where"]) - MUTATING
+OF_LISTS = frozenset([*_ARRAY, *_GROWING, "gettype", "equals", "gethashcode", "item", "get_item"])
+"""Methods of a list itself. Any other is called on each element."""
+_READING = """
+    gettype equals compareto gethashcode where item get_item chars getbytes getstring getnetworkcredential translate
+    addmonths addyears tofiletime converttodatetime selectnodes selectsinglenode getelementsbytagname getattribute
+    ismatch match matches readline readtoend readkey hasflag getaddressbytes computehash
+"""
+PURE = frozenset([*_TEXT, *_ARRAY, *_DATE, *_THING, *_TABLE, *_READING.split()]) - MUTATING
 """Methods that only compute."""
+
+_PROPERTIES = re.compile(
+    r"\w*(?:name|names|id|path|node|nodes|group|type|address|version|size|time|date|count|line|string)|"
+    r"state|status|value|values|key|keys|length|property|properties|caption|description|message|exception|groups"
+)
+_VERBS = re.compile(
+    rf"{'|'.join(ACTS)}|add|rename|move|take|bring|pause|resume|restart|evict|drain|update|enable|disable"
+)
+
+
+def may_be_changing_method(name: str) -> bool:
+    """Whether `ForEach-Object NAME` could change something on objects whose members are not known."""
+    low = name.lower()
+    return low not in PURE and (_VERBS.match(low) is not None or _PROPERTIES.fullmatch(low) is None)

@@ -60,6 +60,15 @@ def written(date: Date, form: str) -> str:
     return Assumed(text, DAY, marks=True) if has_day and is_today(date) else text
 
 
+_UNIX = {"Y": "yyyy", "y": "yy", "m": "MM", "d": "dd", "H": "HH", "I": "hh", "M": "mm", "S": "ss", "T": "HH:mm:ss"}
+
+
+def from_unix(form: str) -> str | None:
+    """A format of `Get-Date -UFormat` as one of .NET; None if it has a specifier that is not modelled."""
+    parts = [_UNIX.get(code) if code else f"\\{char}" for code, char in re.findall(r"%(.)|(.)", form, re.DOTALL)]
+    return None if None in parts else "".join(filter(None, parts))
+
+
 DAY = "depends on the day on which it runs"
 
 

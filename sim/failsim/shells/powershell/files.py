@@ -6,6 +6,7 @@ Sources:  the pages of the cmdlets; about_Redirection.
 from __future__ import annotations
 
 import ntpath
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -18,6 +19,7 @@ from failsim.shells.powershell.frames import Stage
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
     NOTHING,
+    OPAQUE,
     Array,
     Table,
     Thing,
@@ -30,26 +32,23 @@ from failsim.shells.powershell.values import (
 from failsim.shells.reasons import MISSING_FILE, Reason
 from failsim.shells.surroundings import WHETHER_THERE
 
-_CONTENT = "Path LiteralPath Value Encoding Stream Filter Include Exclude Credential"
+_CONTENT = "Path LiteralPath Value Encoding Credential"
 CMDLETS = (
     cmdlet(
         "Out-File",
         "FilePath LiteralPath Encoding InputObject Width",
-        "Append Force NoClobber NoNewline",
+        "Append Force NoNewline",
         "FilePath Encoding",
     ),
-    *(
-        cmdlet(name, _CONTENT, "Force NoNewline PassThru AsByteStream UseTransaction", "Path Value")
-        for name in ("Set-Content", "Add-Content")
-    ),
-    cmdlet("Export-Clixml", "Path LiteralPath InputObject Depth Encoding", "Force NoClobber", "Path"),
+    *(cmdlet(name, _CONTENT, "Force NoNewline PassThru", "Path Value") for name in ("Set-Content", "Add-Content")),
+    cmdlet("Export-Clixml", "Path LiteralPath InputObject Depth Encoding", "Force", "Path"),
     cmdlet(
         "Export-Csv",
         "Path LiteralPath InputObject Delimiter Encoding",
-        "Append Force NoClobber NoTypeInformation UseCulture",
+        "Force NoTypeInformation",
         "Path Delimiter",
     ),
-    cmdlet("Import-Clixml", "Path LiteralPath First Skip", "IncludeTotalCount", "Path"),
+    cmdlet("Import-Clixml", "Path LiteralPath", "", "Path"),
 )
 
 
@@ -94,24 +93,37 @@ def exists(shell: Shell, name: Any) -> Any:
     return Unknown(why) if found is None else found
 
 
-def take(_: Shell, stage: Stage, item: Any) -> None:
-    """What comes to a file; alone, a cmdlet has it in its arguments."""
+def take(shell: Shell, stage: Stage, item: Any) -> None:
+    """What comes to a file; alone, a cmdlet has it in its arguments. An unmodelled parameter makes the file unknown."""
     given = stage.given.get("Value", stage.given.get("InputObject")) if item is NOTHING else item
-    stage.kept += each(given) if given is not None else []
+    items = each(given) if given is not None else []
+    stage.kept += [*items, stage.given.pop("*")] if "*" in stage.given else items
+    if stage.given.get("PassThru"):
+        shell.write(items, stage.out)
+
+
+_OTHER_DRIVE = re.compile(r"(?:env|variable|function|alias|hklm|hkcu):|(?:[\w.]+\\)?registry::", re.IGNORECASE)
+
+
+def _paths(stage: Stage) -> list[str]:
+    """The files that a cmdlet writes, as far as they are known. Raises Trouble for a path that is no file."""
+    given = stage.given
+    paths = each(given.get("FilePath", given.get("Path", given.get("LiteralPath"))))
+    if any(_OTHER_DRIVE.match(path.begins if type(path) is Unknown else text_of(path)) for path in paths):
+        raise Trouble("NotFollowed", f"{stage.does} is supported only for files")
+    return [] if given.get("WhatIf") else [text_of(path) for path in paths if type(path) is not Unknown]
 
 
 def finish(shell: Shell, stage: Stage) -> None:
     """Everything has come: the file is written."""
     given = stage.given
     unknown = next((one for one in stage.kept if type(one) is Unknown), None)
-    if unknown is None and stage.does == "Out-File" and any(isinstance(one, Thing | Table) for one in stage.kept):
+    objects = [one for one in stage.kept if isinstance(one, Thing | Table)]
+    if unknown is None and objects and (stage.does == "Out-File" or any(one.has(OPAQUE) for one in objects)):
         unknown = Unknown("depends on how objects are printed")
     lines = [] if unknown is not None else list(map(text_of, stage.kept))
     text = ("" if given.get("NoNewline") else "\n").join([*lines, ""])
-    for path in each(given.get("FilePath", given.get("Path", given.get("LiteralPath")))):
-        if type(path) is Unknown:
-            continue
-        name = text_of(path)
+    for name in _paths(stage):
         held = shell.surroundings.held(name, shell.disks, shell.here)
         adds = given.get("Append") or stage.does == "Add-Content"
         before = (disks.text_of(held) if adds else None) or disks.Written("")
@@ -124,6 +136,11 @@ def static(shell: Shell, name: str, given: list[Any]) -> Any:
     path, value = (text_of(given[0]) if given else ""), (given[1] if len(given) > 1 else None)
     if name == "exists":
         return exists(shell, path)
+    if name.startswith(("get", "enumerate", "readallbytes")):
+        return Unknown(f"depends on {path or 'a folder'}, which is not known here")
+    if name == "createdirectory":
+        keep(shell, path)
+        return Unknown(f"depends on the folder {path}, which is not modelled")
     if name in ("readalltext", "readalllines") and path:
         found = text(shell, path)
         if found is None and shell.disks.is_gone(path, shell.here):
@@ -186,9 +203,8 @@ def _export(shell: Shell, stage: Stage) -> None:
             written = disks.Written(_table(stage.kept, text_of(given.get("Delimiter")) or ","))
     except Unclear as unclear:
         written = disks.Written("", unclear.value.why)
-    for path in each(given.get("Path", given.get("LiteralPath"))):
-        if type(path) is not Unknown:
-            shell.disks = shell.disks.having(text_of(path), shell.here, written)
+    for name in _paths(stage):
+        shell.disks = shell.disks.having(name, shell.here, written)
 
 
 def _table(items: list[Any], delimiter: str) -> str:
@@ -198,7 +214,7 @@ def _table(items: list[Any], delimiter: str) -> str:
         raise Unclear(
             next((item for item in items if type(item) is Unknown), Unknown("depends on what has no properties"))
         )
-    names = [name for name, _ in things[0].members.values()] if things else []
+    names = [name for name, _ in things[0].pairs()] if things else []
     rows = [names, *([text_of(thing.get(name)) for name in names] for thing in things)]
     return "".join(delimiter.join(f'"{cell.replace(chr(34), chr(34) * 2)}"' for cell in row) + "\n" for row in rows)
 
@@ -209,7 +225,7 @@ def _frozen(value: Any) -> Any:
         return value
     match value:
         case Thing():
-            members = tuple((name, _frozen(held)) for name, held in value.members.values())
+            members = tuple((name, _frozen(values.plain(held))) for name, held in value.members.values())
             return "thing", value.kind, members, value.text
         case Table():
             return "table", tuple((_frozen(key), _frozen(held)) for key, held in value.pairs())

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from failsim.shells.machine import Clock
-from failsim.shells.powershell import calls, dotnet, files, members, process, programs, statics
+from failsim.shells.machine import Clock, Pause
+from failsim.shells.powershell import calls, dotnet, files, members, opaque, process, programs, statics
 from failsim.shells.powershell.frames import Run, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
@@ -19,10 +19,14 @@ from failsim.shells.powershell.values import (
     Array,
     Block,
     Kind,
+    Span,
     Table,
     Thing,
     Trouble,
     Unknown,
+    collected,
+    convert,
+    each,
     text_of,
     truth,
 )
@@ -35,7 +39,18 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
     from failsim.shells.powershell import doubt, evaluated  # noqa: PLC0415 - they need all cmdlets
 
     low = name.lower()
-    unknown = next((each for each in (of, *given) if type(each) is Unknown), None)
+    unknown = next((one for one in (of, *given) if type(one) is Unknown), None)
+    kind = text_of(of).lower().removeprefix("system.") if static and isinstance(of, Kind) else ""
+    if opaque.is_harmless(of, low):
+        frame.values.append(opaque.result(of.kind, name, given))
+        return
+    if kind and low == "new" and (made := opaque.made(kind, given)) is not None:
+        frame.values.append(made)
+        return
+    if unknown is not None and opaque.is_harmless_static(kind, low):
+        found = opaque.result(kind, name, given)
+        frame.values.append(found if found is NOTHING else Unknown(unknown.why))
+        return
     if unknown is not None and not (isinstance(of, list | Table) and low in calls.MUTATING):
         frame.values.append(doubt.method(shell, unknown, name, given, text))
         return
@@ -45,27 +60,35 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
         if len(given) > 1:
             raise Trouble("NotFollowed", f"{name}() with more than a block is not followed")
         _invoke(shell, frame, low, given[0], list(of))
-    elif (
-        static and isinstance(of, Kind) and text_of(of).lower().endswith("diagnostics.stopwatch") and low == "startnew"
-    ):
+    elif kind == "threading.thread" and low == "sleep" and len(given) == 1:
+        length = given[0].length if isinstance(given[0], Span) else convert("int", given[0]) * 1000
+        if length < 0:
+            raise Trouble("NotFollowed", "an endless sleep is not supported")
+        frame.values.append(NOTHING)
+        shell.frames.append(Then("nothing", [], Pause(length)))
+    elif kind.endswith("diagnostics.stopwatch") and low == "startnew":
         frame.values.append(None)
         shell.frames.append(Then("now", ["watch"], Clock()))
     elif static and isinstance(of, Kind):
-        found = process.call(of, name, given)
-        if found is not None:
-            frame.values.append(found(shell, *given))
+        own = process.call(of, name, given)
+        if own is not None:
+            frame.values.append(calls.applied(own, name, given, shell))
         elif low == "create" and text_of(of).lower().endswith("scriptblock"):
             frame.values.append(evaluated.block(text_of(given[0]) if given else "", shell.line()))
         elif text_of(of).lower().endswith("win32.registry"):
             dotnet.registry_call(shell, frame, name, given, text)
         elif text_of(of).lower().endswith("win32.registrykey"):
             frame.values.append(dotnet.opened(shell, name, given))
-        elif text_of(of).lower().removeprefix("system.") in ("io.file", "io.directory"):
+        elif kind in ("io.file", "io.directory"):
             frame.values.append(files.static(shell, low, given))
         else:
             frame.values.append(statics.static_call(of, name, given))
     elif isinstance(of, Thing) and of.kind == CMDLET:
         frame.values.append(_of_function(shell, low))
+    elif isinstance(of, list) and low not in calls.OF_LISTS and any(isinstance(item, Thing) for item in of):
+        results: list[Any] = []
+        shell.frames.append(Then("results", [frame, results]))
+        shell.frames += [Then("call method", [frame, item, name, given, text, results]) for item in reversed(of)]
     elif isinstance(of, Thing) and dotnet.asks(of, low):
         dotnet.key_call(shell, frame, of, low, given, text)
     elif isinstance(of, Thing) and of.kind != members.KEY:
@@ -78,19 +101,25 @@ def _of_function(shell: Shell, name: str) -> Any:
     """`$PSCmdlet.ShouldProcess(...)`: yes, unless -WhatIf was given; whoever is asked says yes. Raises Trouble."""
     if name in ("shouldprocess", "shouldcontinue"):
         return not truth(shell.variable("whatifpreference"))
-    if name in ("throwterminatingerror", "writeerror", "writeobject"):
-        raise Trouble("NotFollowed", "that method is not followed; 'throw', Write-Error and Write-Output are")
-    return NOTHING
+    if name in ("writeverbose", "writedebug", "writewarning", "writeprogress", "writeinformation"):
+        return NOTHING
+    if name.startswith("get"):
+        return Unknown(f"depends on $PSCmdlet.{name}(), which is not modelled")
+    raise Trouble("NotFollowed", "that method is not followed; 'throw', Write-Error and Write-Output are")
 
 
 def _of_thing(shell: Shell, of: Thing, name: str, given: list[Any], text: str) -> Any:
     """A method of an object that is not modelled: what it does is passed over."""
     if name.lower() in ("tostring", "gettype", "equals", "compareto", "gethashcode", "isinrole") or of.kind == CUSTOM:
         return calls.call(of, name, given)
-    if of.kind == statics.WATCH and name.lower() in ("stop", "start"):
+    if name.lower() in ("close", "dispose"):
+        return NOTHING
+    if of.kind == statics.WATCH and name.lower() in ("stop", "start", "reset", "restart"):
+        if name.lower() != "start":  # from now on, the elapsed time is not modelled
+            of.members = opaque.thing(of.kind).members
         return NOTHING
     programs.pass_over(shell, text, f"what {name}() of {of.kind} does is not followed")
-    return NOTHING
+    return Unknown(f"depends on {name}() of {of.kind}, which is not modelled")
 
 
 def _invoke(shell: Shell, frame: Run, what: str, block: Block, given: list[Any]) -> None:
@@ -113,6 +142,18 @@ def _invoked_then(_: Shell, frame: Run, found: list[Any]) -> None:
     frame.values.append(Array(found))
 
 
+def _call_method_then(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], text: str, out: Any) -> None:
+    """Call a method of one of several objects, and write its result."""
+    depth = len(frame.values)
+    shell.frames.append(Then("method result", [frame, depth, out]))
+    method(shell, frame, of, name, given, False, text)
+
+
+def _method_result_then(shell: Shell, frame: Run, depth: int, out: Any) -> None:
+    results, frame.values[depth:] = frame.values[depth:], []
+    shell.write([item for result in results for item in each(result)], out)
+
+
 def _call_block_then(shell: Shell, block: Block, item: Any, out: list[Any]) -> None:
     shell.call_block(block, item, out)
 
@@ -124,6 +165,9 @@ def _keep_if_then(_: Shell, item: Any, found: list[Any], test: list[Any]) -> Non
 
 THEN: dict[str, Callable[..., None]] = {
     "invoked": _invoked_then,
+    "results": lambda _, frame, found: frame.values.append(collected(found)),
+    "call method": _call_method_then,
+    "method result": _method_result_then,
     "call block": _call_block_then,
     "keep if": _keep_if_then,
 }

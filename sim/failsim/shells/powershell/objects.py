@@ -9,8 +9,8 @@ import functools
 from collections.abc import Callable
 from typing import Any
 
-from failsim.shells.powershell import calls, members, operators
-from failsim.shells.powershell.binding import BINDING, arguments, cmdlet
+from failsim.shells.powershell import calls, members, operators, values
+from failsim.shells.powershell.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, cmdlet
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
@@ -21,6 +21,8 @@ from failsim.shells.powershell.values import (
     Table,
     Thing,
     Trouble,
+    Unclear,
+    Unknown,
     as_number,
     convert,
     each,
@@ -33,13 +35,22 @@ from failsim.shells.powershell.values import (
 
 def _begin_for_each(shell: Shell, stage: Stage) -> None:
     given = stage.given
-    for name in sorted(given.keys() & {"Parallel", "RemainingScripts", "InputObject"}):
+    for name in sorted(given.keys() & {"Parallel", "InputObject"}):
         raise Trouble("NotFollowed", f"-{name} of ForEach-Object is not followed")
+    if isinstance(given.get("Process"), str):
+        given["MemberName"] = given.pop("Process")
+    more = [one for name in ("ArgumentList", "RemainingScripts") if name in given for one in each(given.pop(name))]
+    if more and "MemberName" in given:
+        given["ArgumentList"] = Array(more)
+    elif more:
+        given["Process"] = Array([*each(given.get("Process")), *more])
     blocks = each(given.pop("Process", None)) if given.get("Process") is not None else []
     if len(blocks) > 1 and "Begin" not in given:
         given["Begin"] = blocks.pop(0)
-        if len(blocks) > 1 and "End" not in given:
-            given["End"] = blocks.pop()
+    if len(blocks) > 1 and "End" not in given:
+        given["End"] = blocks.pop()
+    if len(blocks) > 1:
+        raise Trouble("NotFollowed", "ForEach-Object with several process blocks is not supported")
     given["Process"] = blocks[0] if blocks else given.get("MemberName")
     if isinstance(given.get("Begin"), Block):
         shell.call_block(given["Begin"], NOTHING, stage.out)
@@ -49,18 +60,29 @@ def _for_each(shell: Shell, stage: Stage, item: Any) -> None:
     process = stage.given["Process"]
     if isinstance(process, Block):
         shell.call_block(process, None if item is NOTHING else item, stage.out)
-    elif process is not None:
-        name, given = text_of(process), each(stage.given.get("ArgumentList"))
-        if isinstance(item, Thing) and not item.has(name) and name.lower().startswith(calls.ACTS):
-            shell.pass_over(stage.call.line, stage.call.text, f"what {name}() of {item.kind} does is not followed")
-        elif (isinstance(item, Thing | Table) and item.has(name)) or members.get(item, name) is not None:
-            shell.write(each(members.get(item, name)), stage.out)
-        elif isinstance(item, Thing):
-            shell.write([None], stage.out)
-        else:
-            shell.write(
-                each(calls.call(item, name, given if stage.given.get("ArgumentList") is not None else [])), stage.out
-            )
+    elif process is not None and item is not NOTHING and item is not None and not stage.given.get("WhatIf"):
+        _member_of(shell, stage, item, text_of(process))
+
+
+def _is_method(name: str) -> bool:
+    return name.lower() in calls.PURE or name.lower() in calls.MUTATING
+
+
+def _member_of(shell: Shell, stage: Stage, item: Any, name: str) -> None:
+    """`ForEach-Object NAME`: the value of a property, or the result of calling a method."""
+    given = stage.given.get("ArgumentList")
+    value = members.get(item, name)
+    if any(mark in name for mark in "*?["):
+        raise Trouble("NotFollowed", "a wildcard in a member name is not supported")
+    if isinstance(item, Thing) and not item.has(name):
+        is_property = not _is_method(name) and (item.kind == CUSTOM or not calls.may_be_changing_method(name))
+    else:
+        is_property = value is not None or isinstance(item, Thing) or (isinstance(item, Table) and not _is_method(name))
+    if is_property and given is None and not (type(value) is Unknown and not isinstance(item, Thing | Table)):
+        shell.write(each(value), stage.out)
+        return
+    call = [shell.run_frame(), item, name, [] if given is None else each(given), stage.call.text, stage.out]
+    shell.frames.append(Then("call method", call))
 
 
 def _end_for_each(shell: Shell, stage: Stage) -> None:
@@ -93,18 +115,28 @@ _TESTS = frozenset(
 def _begin_where(shell: Shell, stage: Stage) -> None:
     """`{ $_.State -eq 'Online' }`, or `State -eq Online`."""
     loose: list[Any] = []
-    test = ""
-    for kind, name, value, _ in arguments(shell, stage.call):
-        if kind == "value" or (kind == "named" and name.lower() in ("property", "value", "filterscript")):
+    named: dict[str, Any] = {}
+    test, rest = "", list(arguments(shell, stage.call))
+    while rest:
+        kind, name, value, _ = rest.pop(0)
+        low = name.lower()
+        takes = [known for known in ("filterscript", "property", "value", *COMMON) if known.startswith(low)]
+        if kind == "value":
             loose.append(value)
-        elif name.lower() in ("inputobject", "not"):
-            raise Trouble("NotFollowed", f"-{name} of Where-Object is not followed")
-        elif name.lower() in _TESTS:
-            test = name.lower()
+        elif low in _TESTS:
+            test = low
             loose += [value] if kind == "named" else []
+        elif takes and low not in COMMON_SWITCHES and (kind == "named" or rest):
+            named[takes[0]] = value if kind == "named" else rest.pop(0)[2]
+        elif low not in COMMON_SWITCHES:
+            raise Trouble("NotFollowed", f"-{name} of Where-Object is not followed")
+    loose[:0] = [named[name] for name in ("filterscript", "property") if name in named]
+    loose += [named["value"]] if "value" in named else []
     if not loose:
         raise Trouble("MissingMandatoryParameter", "Where-Object needs a block or the name of a property.", BINDING)
-    stage.given = {"What": loose[0], "Test": test, "Value": loose[1] if len(loose) > 1 else None}
+    if len(loose) != 1 + bool(test) or (test and isinstance(loose[0], Block)):
+        raise Trouble("NotFollowed", "Where-Object is not supported with these arguments")
+    stage.given = {"What": loose[0], "Test": test, "Value": loose[1] if test else None}
 
 
 def _where(shell: Shell, stage: Stage, item: Any) -> None:
@@ -151,7 +183,7 @@ def _select(shell: Shell, stage: Stage, item: Any) -> None:
     if seen < skip:
         return
     first = convert("int", given["First"]) if "First" in given else None
-    if first is not None and seen - skip >= first - 1:
+    if first is not None and seen - skip >= first - 1 and not given.get("Wait"):
         stage.full = True
     if first is None or seen - skip < first:
         _selected(shell, stage, [item])
@@ -209,20 +241,20 @@ def _selected(shell: Shell, stage: Stage, items: list[Any]) -> None:
     given = stage.given
     if "ExpandProperty" in given:
         name = text_of(given["ExpandProperty"])
+        if "Property" in given or "*" in name:
+            raise Unclear(Unknown("depends on Select-Object with these arguments, which is not modelled"))
         found: list[Any] = []
         for item in items:
-            if isinstance(item, Thing | Table) and item.has(name):
-                found += each(item.get(name))
-            elif (
-                not isinstance(item, Thing | Table) and members.get(item, name) is not None and name.lower() == "length"
-            ):
-                found.append(members.get(item, name))
+            value = members.get(item, name)
+            own = isinstance(item, Thing | Table) and item.has(name)
+            if own or (value is not None and (name.lower() != "count" or isinstance(item, list | Table))):
+                found += each(value)
             else:
                 shell.complain(Trouble("ExpandPropertyNotFound", f'Property "{name}" cannot be found.'), stage.action)
         shell.write(found, stage.out)
         return
     wanted = each(given["Property"]) if "Property" in given else []
-    if not wanted or any(text_of(name) == "*" for name in wanted if not isinstance(name, Table)):
+    if not wanted:
         shell.write(items, stage.out)
         return
     made: list[Any] = []
@@ -233,47 +265,67 @@ def _selected(shell: Shell, stage: Stage, items: list[Any]) -> None:
 def _with_properties(shell: Shell, item: Any, wanted: list[Any]) -> Thing:
     made = Thing(CUSTOM)
     for name in wanted:
-        if isinstance(name, Table):
-            label = next(
-                (value for key, value in name.pairs() if text_of(key).lower() in ("name", "n", "label", "l")), ""
-            )
-            what = next((value for key, value in name.pairs() if text_of(key).lower() in ("expression", "e")), None)
-            made.put(text_of(label), None if isinstance(what, Block) else members.get(item, text_of(what)))
+        if isinstance(name, Table | Block):
+            label, what = _calculated(name)
+            made.put(label, None if isinstance(what, Block) else members.get(item, text_of(what)))
             if isinstance(what, Block):
                 found: list[Any] = []
-                shell.frames.append(Then("property", [made, text_of(label), found]))
+                shell.frames.append(Then("property", [made, label, found]))
                 shell.call_block(what, item, found, own=True)
-            continue
-        typed = text_of(name)
-        if "*" in typed and isinstance(item, Thing):
-            for known, value in item.members.values():
-                if operators.wildcard(typed).fullmatch(known):
+                # An error ends only the expression.
+                shell.frames[-1].open.append(("try", len(shell.frames[-1].code.steps), 0, 1, None))
+        elif "*" not in text_of(name):
+            made.put(text_of(name), members.get(item, text_of(name)))
+        else:
+            for known, value in item.pairs() if isinstance(item, Thing) else ():
+                if operators.wildcard(text_of(name)).fullmatch(known):
                     made.put(known, value)
-            continue
-        made.put(typed, members.get(item, typed))
+            if not (isinstance(item, Thing) and members.lacks(item, text_of(name))):
+                made.put(members.MORE, (isinstance(item, Thing) and item.get(members.MORE)) or values.type_name(item))
     return made
 
 
+def _calculated(wanted: Table | Block) -> tuple[str, Any]:
+    """The name and the expression of a calculated property. Its keys may be abbreviated."""
+    pairs = wanted.pairs() if isinstance(wanted, Table) else [("e", wanted)]
+    parts = {text_of(key).lower()[:1]: value for key, value in pairs}
+    return text_of(parts.get("n", parts.get("l", parts.get("e")))), parts.get("e")
+
+
 def _property_then(_: Shell, made: Thing, name: str, found: list[Any]) -> None:
-    made.put(name, None if not found else found[0] if len(found) == 1 else Array(found))
+    made.put(name, values.collected(found) if found else None)
 
 
 def _end_measure(shell: Shell, stage: Stage) -> None:
-    name = stage.given.get("Property")
-    items = [members.get(item, text_of(name)) for item in stage.kept] if name is not None else stage.kept
+    try:
+        found = Thing("Microsoft.PowerShell.Commands.GenericMeasureInfo", _measured(stage.kept, stage.given))
+    except Unclear as unclear:
+        shell.write([unclear.value], stage.out)
+    else:
+        shell.write([found], stage.out)
+
+
+def _measured(items: list[Any], given: dict[str, Any]) -> list[tuple[str, Any]]:
+    """Raises Trouble and Unclear."""
+    name = given.get("Property")
+    if isinstance(name, list | Block) or "*" in text_of(name):
+        raise Unclear(Unknown("depends on Measure-Object with this -Property, which is not modelled"))
+    items = items if name is None else [members.get(item, text_of(name)) for item in items]
     items = [item for item in items if item is not None]
     result: list[tuple[str, Any]] = [("Count", len(items))]
-    if any(stage.given.get(each) for each in ("Sum", "Average", "Maximum", "Minimum")):
+    if any(given.get(each) for each in ("Sum", "Average", "Maximum", "Minimum")):
+        if any(type(item) is str and values.number_of_text(item) is None for item in items):
+            raise Unclear(Unknown("depends on Measure-Object of text, which is not modelled"))
         numbers = [as_number(item) for item in items]
         if None in numbers:
             raise Trouble("NotFollowed", "Measure-Object is followed for numbers alone")
         result += [
-            ("Average", sum(numbers) / len(numbers) if numbers and stage.given.get("Average") else None),
-            ("Sum", float(sum(numbers)) if stage.given.get("Sum") else None),
-            ("Maximum", max(numbers) if numbers and stage.given.get("Maximum") else None),
-            ("Minimum", min(numbers) if numbers and stage.given.get("Minimum") else None),
+            ("Average", sum(numbers) / len(numbers) if numbers and given.get("Average") else None),
+            ("Sum", float(sum(numbers)) if given.get("Sum") else None),
+            ("Maximum", max(numbers) if numbers and given.get("Maximum") else None),
+            ("Minimum", min(numbers) if numbers and given.get("Minimum") else None),
         ]
-    shell.write([Thing("Microsoft.PowerShell.Commands.GenericMeasureInfo", result)], stage.out)
+    return result
 
 
 CMDLETS = (
@@ -281,16 +333,16 @@ CMDLETS = (
         "ForEach-Object",
         "Process Begin End MemberName ArgumentList RemainingScripts InputObject ThrottleLimit Parallel",
         "",
-        "Process",
+        "Process ArgumentList RemainingScripts",
     ),
     cmdlet("Where-Object"),
     cmdlet(
         "Select-Object",
-        "Property First Last Skip SkipLast ExpandProperty Index ExcludeProperty InputObject",
+        "Property First Last Skip SkipLast ExpandProperty Index",
         "Unique Wait",
         "Property",
     ),
-    cmdlet("Measure-Object", "Property InputObject", "Sum Average Maximum Minimum Line Word Character", "Property"),
+    cmdlet("Measure-Object", "Property", "Sum Average Maximum Minimum", "Property"),
 )
 BEGIN: dict[str, Callable[[Shell, Stage], None]] = {"ForEach-Object": _begin_for_each, "Where-Object": _begin_where}
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {

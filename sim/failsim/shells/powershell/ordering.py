@@ -85,15 +85,20 @@ def _grouped(stage: Stage, rows: list[Any]) -> list[Any]:
                 for name, (key, items) in groups.pairs()
             )
         ]
-    kind = "Microsoft.PowerShell.Commands.GroupInfo"
+    kind, keeps = "Microsoft.PowerShell.Commands.GroupInfo", not stage.given.get("NoElement")
     return [
-        Thing(kind, (("Count", len(items)), ("Name", name), ("Group", items), ("Values", Array(key))))
+        Thing(
+            kind,
+            (("Count", len(items)), ("Name", name), ("Group", items if keeps else Array()), ("Values", Array(key))),
+        )
         for name, (key, items) in groups.pairs()
     ]
 
 
 def _compare(shell: Shell, stage: Stage) -> None:
     """What only one side has; an object is matched once. Raises Trouble."""
+    if any(isinstance(name, Block | Table) for name in _wanted(stage)):
+        raise Trouble("NotFollowed", "a calculated property of Compare-Object is not supported")
     given, names = stage.given, [text_of(name) for name in _wanted(stage)]
     sides = given.get("ReferenceObject"), given.get("DifferenceObject", stage.kept)
     if any(side is None for side in sides):
@@ -120,12 +125,12 @@ def _compare(shell: Shell, stage: Stage) -> None:
 
 
 CMDLETS = (
-    cmdlet("Sort-Object", "Property InputObject Culture Top", "Descending Unique CaseSensitive Stable", "Property"),
-    cmdlet("Group-Object", "Property InputObject", "NoElement AsHashTable AsString", "Property"),
+    cmdlet("Sort-Object", "Property", "Descending Unique Stable", "Property"),
+    cmdlet("Group-Object", "Property", "NoElement AsHashTable AsString", "Property"),
     cmdlet(
         "Compare-Object",
-        "ReferenceObject DifferenceObject Property SyncWindow",
-        "IncludeEqual ExcludeDifferent PassThru",
+        "ReferenceObject DifferenceObject Property",
+        "IncludeEqual ExcludeDifferent",
         "ReferenceObject DifferenceObject",
     ),
 )

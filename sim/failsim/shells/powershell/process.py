@@ -66,7 +66,11 @@ def get(shell: Shell, of: Kind, name: str) -> Any:
     return Unknown(f"depends on [{of.name}]::{name}, which is not known here") if found is None else found(shell)
 
 
-def _variable(shell: Shell, name: Any, *_: Any) -> Any:
+def _variable(shell: Shell, name: Any, target: Any = "Process") -> Any:
+    if text_of(target).lower() not in ("process", "0"):
+        return Unknown(
+            f"depends on the {text_of(target)} environment variable {text_of(name)}, which is not known here"
+        )
     return shell.variable(f"env:{text_of(name)}")
 
 
@@ -94,9 +98,7 @@ CALLS: dict[tuple[str, str], Callable[..., Any]] = {
     ("environment", "expandenvironmentvariables"): _expanded,
     ("environment", "setenvironmentvariable"): _set,
     ("environment", "exit"): _exit,
-    **{("assembly", f"load{how}"): lambda *_: NOTHING for how in ("", "from", "file", "withpartialname")},
     ("gc", "collect"): lambda *_: NOTHING,
-    ("console", "writeline"): lambda *_: NOTHING,
     ("console", "beep"): lambda *_: NOTHING,
 }
 

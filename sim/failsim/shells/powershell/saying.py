@@ -10,19 +10,21 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.machine import Clock, Pause
-from failsim.shells.powershell import programs
+from failsim.shells.powershell import dates, opaque, operators, programs
 from failsim.shells.powershell.binding import BINDING, COMMON, arguments, cmdlet
-from failsim.shells.powershell.frames import Stage, Then
+from failsim.shells.powershell.frames import Pipe, Stage, Then
 from failsim.shells.powershell.members import get
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.statics import WATCH
 from failsim.shells.powershell.values import (
     NOTHING,
     Array,
+    Assumed,
     Date,
     Span,
     Thing,
     Trouble,
+    Unclear,
     Unknown,
     convert,
     each,
@@ -67,18 +69,42 @@ def _begin_host(shell: Shell, stage: Stage) -> None:
 
 
 def _write_host(shell: Shell, stage: Stage, item: Any) -> None:
+    _merge(shell, stage)
     if shell.result is not None:
         words = stage.given["InputObject"] if item is NOTHING else [item]
         shell.said.append(" ".join(text_of(word) for word in words))
 
 
+def _message(value: Any) -> str:
+    """An error is raised even if its text is not known."""
+    try:
+        return text_of(value)
+    except Unclear as unclear:
+        return Assumed("(unknown message)", unclear.value.why)
+
+
 def _write_error(shell: Shell, stage: Stage, item: Any) -> None:
-    text = text_of(stage.given.get("Message", stage.given.get("Exception", item)))
-    name = text_of(stage.given.get("ErrorId", text))
+    text = _message(
+        next((stage.given[name] for name in ("Message", "Exception", "ErrorRecord") if name in stage.given), item)
+    )
+    name = _message(stage.given.get("ErrorId", text))
     shell.complain(Trouble(name, text, "Microsoft.PowerShell.Commands.WriteErrorException"), stage.action)
 
 
+_STREAMS = {"Write-Warning": 3, "Write-Verbose": 4, "Write-Debug": 5, "Write-Information": 6, "Write-Host": 6}
+
+
+def _merge(shell: Shell, stage: Stage, _: Any = None) -> None:
+    """With `3>&1` and its like, a message becomes output of the innermost command that has the redirection."""
+    merges = re.compile(rf"\s[{_STREAMS[stage.does]}*]>&1[^}}]*\Z")
+    stages = (one for frame in reversed(shell.frames) if type(frame) is Pipe for one in reversed(frame.stages))
+    into = next((one for one in stages if one.call is not None and merges.search(one.call.text)), None)
+    if into is not None:
+        shell.write([Unknown(f"depends on redirected output of {stage.does}, which is not modelled")], into.out)
+
+
 def _write_warning(shell: Shell, stage: Stage, _: Any) -> None:
+    _merge(shell, stage)
     given = re.search(r"\s-(?:WarningAction|wa)\W+(\w+)", stage.call.text, re.IGNORECASE)
     if (given[1] if given else text_of(shell.variable("warningpreference"))).lower() == "stop":
         shell.complain(Trouble("ActionPreferenceStop", "A warning stops the command."), "stop")
@@ -110,10 +136,10 @@ def _date_then(shell: Shell, stage: Stage) -> None:
 
 
 def _in_form(date: Date, stage: Stage) -> Any:
-    from failsim.shells.powershell.dates import written  # noqa: PLC0415 - needs the calendar
-
-    form = stage.given.get("Format") or stage.given.get("UFormat")
-    return date if form is None else written(date, text_of(form))
+    form = stage.given.get("Format")
+    if "UFormat" in stage.given and (form := dates.from_unix(text_of(stage.given["UFormat"]))) is None:
+        return Unknown(dates.DAY)
+    return date if form is None else dates.written(date, text_of(form))
 
 
 def _now_then(shell: Shell, which: str, of: Any = None) -> None:
@@ -132,12 +158,19 @@ def _now_then(shell: Shell, which: str, of: Any = None) -> None:
 def _new_span(shell: Shell, stage: Stage, _: Any) -> None:
     given = stage.given
     if given.get("Start") is not None or given.get("End") is not None:
-        ends = [convert("datetime", given[name]) for name in ("Start", "End") if given.get(name) is not None]
-        shell.write([Span(ends[-1].at - ends[0].at if len(ends) == 2 else 0)], stage.out)
+        both = given.get("Start") is not None and given.get("End") is not None
+        shell.frames.append(Then("span", [stage], None if both else Clock()))
         return
     units = {"Days": 86_400_000_000, "Hours": 3_600_000_000, "Minutes": 60_000_000, "Seconds": 1_000_000}
     length = sum(convert("double", given[name]) * unit for name, unit in units.items() if given.get(name) is not None)
     shell.write([Span(round(length))], stage.out)
+
+
+def _span_then(shell: Shell, stage: Stage) -> None:
+    """The end that is not given is now."""
+    now = Date(shell.answer.now if shell.answer is not None else 0)
+    start, end = (convert("datetime", stage.given.get(name) or now) for name in ("Start", "End"))
+    shell.write([operators.subtract(end, start)], stage.out)
 
 
 def _random(shell: Shell, stage: Stage, _: Any) -> None:
@@ -149,7 +182,13 @@ def _random(shell: Shell, stage: Stage, _: Any) -> None:
 def _read_host(shell: Shell, stage: Stage, _: Any) -> None:
     """Whoever is asked agrees; what else they would type is not known."""
     prompt = text_of(stage.given.get("Prompt"))
-    if prompt and stage.out is not None and not CONFIRMS.search(prompt):
+    if stage.given.get("AsSecureString"):
+        shell.write([opaque.made("SecureString", [])], stage.out)
+        return
+    if not prompt and stage.out is not None:
+        shell.write([Unknown("depends on what the user types at Read-Host")], stage.out)
+        return
+    if stage.out is not None and not CONFIRMS.search(prompt):
         why = "it asks for what only whoever runs it knows; taken as empty"
         programs.pass_over(shell, stage.call.text, why, stage.call.line)
         shell.write([""], stage.out)
@@ -160,11 +199,13 @@ def _read_host(shell: Shell, stage: Stage, _: Any) -> None:
 CMDLETS = (
     cmdlet("Write-Output", "InputObject", "NoEnumerate", "InputObject"),
     cmdlet("Write-Host"),
-    cmdlet("Write-Error", "Message Exception Category ErrorId TargetObject RecommendedAction", "", "Message"),
+    cmdlet(
+        "Write-Error", "Message Exception ErrorRecord Category ErrorId TargetObject RecommendedAction", "", "Message"
+    ),
     cmdlet("Start-Sleep", "Seconds Milliseconds Duration", "", "Seconds"),
-    cmdlet("Get-Date", "Date Format UFormat Year Month Day Hour Minute Second DisplayHint", "AsUTC", "Date"),
+    cmdlet("Get-Date", "Date Format UFormat DisplayHint", "", "Date"),
     cmdlet("New-TimeSpan", "Start End Days Hours Minutes Seconds", "", "Start End"),
-    cmdlet("Get-Random", "InputObject Maximum Minimum Count SetSeed", "", "Maximum"),
+    cmdlet("Get-Random", "InputObject Maximum Minimum SetSeed", "", "Maximum"),
     cmdlet("Read-Host", "Prompt", "AsSecureString MaskInput", "Prompt"),
 )
 BEGIN: dict[str, Callable[[Shell, Stage], None]] = {"Write-Output": _begin_output, "Write-Host": _begin_host}
@@ -173,10 +214,11 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     "Write-Host": _write_host,
     "Write-Error": _write_error,
     "Write-Warning": _write_warning,
+    **dict.fromkeys(("Write-Verbose", "Write-Debug", "Write-Information"), _merge),
     "Start-Sleep": _sleep,
     "Get-Date": _date,
     "New-TimeSpan": _new_span,
     "Get-Random": _random,
     "Read-Host": _read_host,
 }
-THEN: dict[str, Callable[..., None]] = {"date": _date_then, "now": _now_then}
+THEN: dict[str, Callable[..., None]] = {"date": _date_then, "now": _now_then, "span": _span_then}

@@ -8,10 +8,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from failsim.shells.powershell import files
 from failsim.shells.powershell.binding import arguments
 from failsim.shells.powershell.frames import Stage
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import NOTHING, Table, Thing, Unknown, collected, text_of
+from failsim.shells.powershell.values import NOTHING, Table, Thing, Unknown, collected, each, text_of
 
 _LAYOUT = "depends on how an object is shown as text, which is not modelled; ask for its property"
 
@@ -23,10 +24,26 @@ def shown(item: Any) -> Any:
     return item if type(item) is Unknown else text_of(item)
 
 
+def _given(shell: Shell, stage: Stage, name: str) -> list[Any]:
+    """The value of a parameter, in a list; empty if it is not given. An empty name means the first position."""
+    given = [*arguments(shell, stage.call), ("", "", None, None)]
+    for at, (kind, typed, value, _) in enumerate(given):
+        if (typed and name.startswith(typed.lower())) or (not name and not at and kind == "value"):
+            return [given[at + 1][2] if kind == "parameter" else value]
+    return []
+
+
 def _keep(shell: Shell, stage: Stage, item: Any) -> None:
-    if item is not NOTHING:
-        stage.kept.append(item)
-        shell.write([item] if stage.does == "Tee-Object" else [], stage.out)
+    items = (
+        [item] if item is not NOTHING else [one for all_ in _given(shell, stage, "inputobject") for one in each(all_)]
+    )
+    stage.kept += items
+    shell.write(items if stage.does == "Tee-Object" else [], stage.out)
+
+
+def _grid(shell: Shell, stage: Stage) -> None:
+    if _given(shell, stage, "passthru") or _given(shell, stage, "outputmode"):
+        shell.write([Unknown("depends on what the user selects in Out-GridView")], stage.out)
 
 
 def _out_string(shell: Shell, stage: Stage) -> None:
@@ -41,15 +58,17 @@ def _format(shell: Shell, stage: Stage) -> None:
 
 
 def _tee(shell: Shell, stage: Stage) -> None:
-    given = [*arguments(shell, stage.call), ("", "", None, None)]
-    for at, (_, name, value, _) in enumerate(given):
-        if name and "variable".startswith(name.lower()):
-            shell.assign(text_of(value or given[at + 1][2]), collected(stage.kept))
+    for name in _given(shell, stage, "variable"):
+        shell.assign(text_of(name), collected(stage.kept))
+    for path in (one for name in ("", "filepath", "literalpath") for one in _given(shell, stage, name)):
+        if type(path) is not Unknown:
+            files.keep(shell, path)
 
 
 FINISH: dict[str, Callable[[Shell, Stage], None]] = {
     **dict.fromkeys(("Format-Table", "Format-List", "Format-Wide", "Format-Custom"), _format),
     "Out-String": _out_string,
     "Tee-Object": _tee,
+    "Out-GridView": _grid,
 }
 TAKE = dict.fromkeys(FINISH, _keep)

@@ -6,21 +6,25 @@ Sources:  the pages of the types of .NET that scripts use; recorded answers of t
 from __future__ import annotations
 
 import math
+import ntpath
 import re
 from collections.abc import Callable
 from typing import Any
 
-from failsim.shells.powershell import calls, enumerations, members, operators, values
+from failsim.shells.powershell import calls, enumerations, members, opaque, operators, values
 from failsim.shells.powershell.formatting import formatted
 from failsim.shells.powershell.values import (
     CUSTOM,
     NOTHING,
+    OPAQUE,
     Array,
     Assumed,
+    Block,
     Date,
     Growing,
     Int64,
     Kind,
+    Reference,
     Span,
     Table,
     Thing,
@@ -46,7 +50,7 @@ WATCH = "System.Diagnostics.Stopwatch"
 
 def needs_time(of: Any, name: str) -> str:
     """Which moment a property of the type DateTime, or of a stopwatch, is; empty: it is none."""
-    if isinstance(of, Thing) and of.kind == WATCH:
+    if isinstance(of, Thing) and of.kind == WATCH and not of.has(OPAQUE):
         return name.lower() if name.lower() in ("elapsed", "elapsedmilliseconds") else ""
     if not isinstance(of, Kind):
         return ""
@@ -84,50 +88,72 @@ def static(of: Kind, name: str) -> Any:
 def static_call(of: Kind, name: str, given: list[Any]) -> Any:
     """`[of]::name(...)`, of a method that asks nobody. Raises Trouble."""
     full, low = text_of(of).lower(), name.lower()
-    found = _STATIC.get((full.removeprefix("system."), low))
+    found = _STATIC.get((full.removeprefix("system.").removeprefix("text.regularexpressions."), low))
+    harmless = opaque.is_harmless_static(full, low)
     if found is not None:
         try:
-            return found(*given)
-        except (TypeError, ValueError, AttributeError, OverflowError):
-            text = f'Exception calling "{name}" with "{len(given)}" argument(s).'
-            raise Trouble("MethodException", text, "System.Management.Automation.MethodInvocationException") from None
-    if full.endswith("diagnostics.eventlog"):
-        return (
-            Unknown("depends on the event log, which is not known here") if low.endswith("exists") else values.NOTHING
-        )
-    if low == "new":
+            return calls.applied(found, name, given)
+        except Trouble as trouble:
+            if trouble.name != "NotFollowed" or not harmless or any(isinstance(each, Block) for each in given):
+                raise
+    elif low == "new":
         return made(text_of(of) if full.startswith("system.") else of.name, given)
-    if low == "parse" and len(given) == 1:
+    elif low == "parse" and len(given) == 1 and full != "system.boolean":
         return convert(text_of(of), given[0])
+    elif low == "tryparse" and len(given) == 2 and isinstance(given[1], Reference) and "int" in full.rpartition(".")[2]:
+        return _try_parse(text_of(of), text_of(given[0]), given[1])
+    if harmless:
+        return opaque.result(text_of(of), name, given)
     raise Trouble(
         "MethodNotFound", f"Method invocation failed because [{text_of(of)}] does not contain a method named '{name}'."
     )
 
 
+def _try_parse(kind: str, text: str, into: Reference) -> bool:
+    """`[int]::TryParse(TEXT, [ref]$number)`."""
+    try:
+        number = convert(kind, text) if re.fullmatch(r"\s*[-+]?[0-9]+\s*", text) else None
+    except Trouble:
+        number = None
+    into.variables[into.name] = convert(kind, 0) if number is None else number
+    return number is not None
+
+
+_TABLES = re.compile(
+    r"(?:system\.)?(?:collections\.)?(?:hashtable|(?:generic\.)?dictionary[`\[].*|(?:specialized\.)?ordereddictionary)"
+)
+
+
 def made(kind: str, given: list[Any]) -> Any:
     """A new object of a type. Raises Trouble."""
     low = kind.lower()
+    if (found := opaque.made(kind, given)) is not None:
+        return found
+    unknown = next((each for each in given if type(each) is Unknown), None)
     if "arraylist" in low or "generic.list" in low or low.startswith(("list[", "system.list[")):
         inner = kind[kind.index("[") + 1 : -1] if "[" in kind else ""
-        return Growing(given[0] if given and isinstance(given[0], list) else (), inner)
-    if "hashtable" in low or "dictionary" in low:
-        return Table(ordered="ordered" in low)
+        return unknown or Growing(given[0] if given and isinstance(given[0], list) else (), inner)
+    if _TABLES.fullmatch(low):
+        pairs = given[0].pairs() if given and isinstance(given[0], Table) else ()
+        return unknown or Table(pairs, ordered="ordered" in low, cased=True, generic="[" in low)
+    if low.removeprefix("system.") == "version" and given:
+        return unknown or values.version(".".join(map(text_of, given)))
     if low.endswith("exception"):
-        text = text_of(given[0]) if given else ""
+        text = unknown.why if unknown else text_of(given[0]) if given else ""
         name = values.ALIASES.get(low, kind)
-        return Thing(name, (("Message", text),), f"{name}: {text}")
+        return Thing(name, (("Message", unknown or text),), f"{name}: {text}")
     if low.endswith(("psobject", "pscustomobject")) or low == "system.object":
         return Thing(CUSTOM)
-    if low.endswith("timespan"):
+    if low.endswith("timespan") and len(given) in (0, 1, 3, 4) and all(isinstance(each, int) for each in given):
         units = {
             1: (0.1,),
             3: (3_600_000_000, 60_000_000, 1_000_000),
             4: (86_400_000_000, 3_600_000_000, 60_000_000, 1_000_000),
         }
         return Span(int(sum(part * unit for part, unit in zip(given, units.get(len(given), ()), strict=False))))
-    if low.endswith("windowsprincipal"):
+    if low.endswith("windowsprincipal") and unknown is None:
         return administrator()
-    if low.endswith("string"):
+    if low in ("string", "system.string") and len(given) < 3 and not any(isinstance(each, list) for each in given):
         return text_of(given[0]) * (convert("int", given[1]) if len(given) > 1 else 1) if given else ""
     raise Trouble("TypeNotFound", f"Cannot find type [{kind}]: nothing here makes one.")
 
@@ -142,18 +168,47 @@ def _extreme(pick: Callable[..., Any]) -> Callable[..., Any]:
 
 def match(found: re.Match[str] | None) -> Thing:
     """What a regular expression has found, and its groups."""
-    groups = [] if found is None else [(place, found[place]) for place in range(len(found.groups()) + 1)]
     of = "System.Text.RegularExpressions."
-    things = Array(
-        Thing(f"{of}Group", (("Value", text or ""), ("Success", text is not None), ("Name", str(place))), text or "")
-        for place, text in groups
-    )
+    names = {} if found is None else {place: name for name, place in found.re.groupindex.items()}
+    places = [] if found is None else sorted(range(found.re.groups + 1), key=names.__contains__)  # named ones are last
+    things = Array(of="Group")
+    for number, place in enumerate(places):
+        part = found[place] if found else None
+        said = ("Value", part or ""), ("Success", part is not None), ("Name", names.get(place, str(number)))
+        things.append(Thing(f"{of}Group", said, part or ""))
     text = "" if found is None else found[0]
-    said = (("Success", found is not None), ("Value", text), ("Groups", things), ("Length", len(text)))
-    return Thing(f"{of}Match", (*said, ("Index", 0 if found is None else found.start())), text)
+    whole = (("Success", found is not None), ("Value", text), ("Groups", things), ("Length", len(text)))
+    return Thing(f"{of}Match", (*whole, ("Index", 0 if found is None else found.start())), text)
 
 
-def _round(value: Any, digits: Any = 0, *_: Any) -> float:
+def _is_cased(options: tuple[Any, ...]) -> bool:
+    """Whether a regular expression with these RegexOptions is case-sensitive. Other options are not supported."""
+    named = [text_of(each).lower() for each in options]
+    if named not in ([], ["none"], ["ignorecase"]):
+        raise TypeError
+    return named != ["ignorecase"]
+
+
+def _to_boolean(value: Any) -> bool:
+    if not isinstance(value, str):
+        return values.truth(value)
+    return bool(("false", "true").index(value.strip().lower()))
+
+
+def _compare(one: Any, other: Any, how: Any = False) -> Any:
+    left, right = calls.cased(one, (how,)), calls.cased(other, (how,))
+    if left != right and left.lower() == right.lower():
+        return Unknown("depends on how the culture sorts uppercase and lowercase letters")
+    return operators.order_texts(left, right)
+
+
+def _combine(*parts: Any) -> str:
+    return ntpath.join(*map(text_of, parts))
+
+
+def _round(value: Any, digits: Any = 0) -> float:
+    if isinstance(digits, str):  # a MidpointRounding
+        raise TypeError
     return float(round(values.as_number(value), convert("int", digits)))
 
 
@@ -175,9 +230,9 @@ _STATIC: dict[tuple[str, str], Callable[..., Any]] = {
     ("string", "format"): lambda template, *given: formatted(
         text_of(template), list(given[0]) if len(given) == 1 and isinstance(given[0], list) else list(given)
     ),
-    ("string", "concat"): lambda *items: "".join(map(text_of, items)),
-    ("string", "equals"): lambda one, other, *_: text_of(one) == text_of(other),
-    ("string", "compare"): lambda one, other, *_: operators.order_texts(text_of(one), text_of(other)),
+    ("string", "concat"): lambda *items: "".join(text_of(item, "") for item in items),
+    ("string", "equals"): lambda one, other, *how: calls.cased(one, how) == calls.cased(other, how),
+    ("string", "compare"): _compare,
     ("convert", "toint32"): lambda value, base=10: (
         int(text_of(value), base) if isinstance(value, str) else convert("int", value)
     ),
@@ -185,26 +240,34 @@ _STATIC: dict[tuple[str, str], Callable[..., Any]] = {
         Int64(int(text_of(value), base)) if isinstance(value, str) else convert("long", value)
     ),
     ("convert", "tostring"): lambda value, base=10: _in_base(value, base),
-    ("convert", "toboolean"): values.truth,
+    ("convert", "toboolean"): _to_boolean,
+    ("boolean", "parse"): lambda text: _to_boolean(text_of(text)),
+    ("collections.hashtable", "synchronized"): lambda table: table,
     ("convert", "tobyte"): lambda value, base=10: convert(
         "byte", int(text_of(value), base) if isinstance(value, str) else value
     ),
     ("regex", "escape"): lambda text: re.sub(r"([\\*+?|{\[()^$.# ])", r"\\\1", text_of(text)),
-    ("regex", "ismatch"): lambda text, pattern, *_: operators.matched(text, pattern, True) is not None,
-    ("regex", "replace"): lambda text, pattern, by, *_: operators.binary("creplace", text, Array([pattern, by])),
-    ("regex", "match"): lambda text, pattern, *_: match(operators.matched(text, pattern, True)),
-    ("regex", "matches"): lambda text, pattern, *_: Array(
-        map(match, operators.expression(text_of(pattern), True).finditer(text_of(text)))
+    ("regex", "ismatch"): lambda text, pattern, *how: operators.matched(text, pattern, _is_cased(how)) is not None,
+    ("regex", "replace"): lambda text, pattern, by, *how: operators.binary(
+        "creplace" if _is_cased(how) else "replace", text, Array([pattern, by])
     ),
-    ("regex", "split"): lambda text, pattern, *_: operators.binary("csplit", text, pattern),
+    ("regex", "match"): lambda text, pattern, *how: match(operators.matched(text, pattern, _is_cased(how))),
+    ("regex", "matches"): lambda text, pattern, *how: Array(
+        map(match, operators.expression(text_of(pattern), _is_cased(how)).finditer(text_of(text)))
+    ),
+    ("regex", "split"): lambda text, pattern, *how: operators.binary(
+        "csplit" if _is_cased(how) else "split", text, pattern
+    ),
     ("security.principal.windowsidentity", "getcurrent"): administrator,
-    ("guid", "newguid"): lambda: "00000000-0000-4000-8000-000000000001",
+    ("guid", "newguid"): lambda: Assumed(
+        "00000000-0000-4000-8000-000000000001", "depends on a random GUID", marks=True
+    ),
     ("timespan", "fromseconds"): _span_of(1_000_000),
     ("timespan", "fromminutes"): _span_of(60_000_000),
     ("timespan", "fromhours"): _span_of(3_600_000_000),
     ("timespan", "frommilliseconds"): _span_of(1000),
     ("timespan", "fromdays"): _span_of(86_400_000_000),
-    ("io.path", "combine"): lambda *parts: "\\".join(text_of(part).strip("\\") for part in parts),
+    ("io.path", "combine"): _combine,
     ("io.path", "getfilename"): lambda path: text_of(path).rpartition("\\")[2],
     ("io.path", "getdirectoryname"): lambda path: text_of(path).rpartition("\\")[0],
     ("io.path", "gettemppath"): lambda: f"{TEMP}\\",

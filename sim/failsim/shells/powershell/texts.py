@@ -25,23 +25,24 @@ from failsim.shells.powershell.values import (
     Table,
     Thing,
     Trouble,
+    Unclear,
     Unknown,
     each,
     text_of,
 )
 
 CMDLETS = (
-    cmdlet("Import-Csv", "Path LiteralPath Delimiter Header Encoding", "UseCulture", "Path Delimiter"),
-    cmdlet("ConvertFrom-Csv", "InputObject Delimiter Header", "UseCulture", "InputObject Delimiter"),
-    cmdlet("ConvertFrom-Json", "InputObject Depth", "AsHashtable NoEnumerate", "InputObject"),
-    cmdlet("ConvertTo-Json", "InputObject Depth", "Compress AsArray EnumsAsStrings", "InputObject"),
+    cmdlet("Import-Csv", "Path LiteralPath Delimiter Header Encoding", "", "Path Delimiter"),
+    cmdlet("ConvertFrom-Csv", "InputObject Delimiter Header", "", "InputObject Delimiter"),
+    cmdlet("ConvertFrom-Json", "InputObject Depth", "NoEnumerate", "InputObject"),
+    cmdlet("ConvertTo-Json", "InputObject Depth", "Compress AsArray", "InputObject"),
     cmdlet(
         "Select-String",
-        "Pattern Path LiteralPath InputObject Context Encoding Include Exclude",
-        "SimpleMatch CaseSensitive Quiet NotMatch AllMatches List Raw",
+        "Pattern Path LiteralPath InputObject Encoding",
+        "SimpleMatch CaseSensitive Quiet NotMatch",
         "Pattern Path",
     ),
-    cmdlet("ConvertFrom-StringData", "StringData Delimiter", "", "StringData"),
+    cmdlet("ConvertFrom-StringData", "StringData", "", "StringData"),
 )
 
 
@@ -51,6 +52,7 @@ def _take(_: Shell, stage: Stage, item: Any) -> None:
 
 
 def _keep(_: Shell, stage: Stage, item: Any) -> None:
+    stage.kept += [stage.given.pop("*")] if "*" in stage.given else []
     stage.kept.append(stage.given.get("InputObject") if item is NOTHING else item)
 
 
@@ -111,8 +113,12 @@ def _end_to_json(shell: Shell, stage: Stage) -> None:
     if unknown is not None or not isinstance(depth, int):
         shell.write([unknown or depth], stage.out)
         return
-    found = [_as_json(one, depth) for one in stage.kept]
-    whole = found[0] if len(found) == 1 else found
+    try:
+        found = [_as_json(one, depth) for one in stage.kept]
+    except Unclear as unclear:
+        shell.write([unclear.value], stage.out)
+        return
+    whole = found[0] if len(found) == 1 and not stage.given.get("AsArray") else found
     said = json.dumps(whole, separators=(",", ":")) if stage.given.get("Compress") else json.dumps(whole, indent=4)
     shell.write([said], stage.out)
 
@@ -130,7 +136,7 @@ def _as_json(value: Any, depth: int) -> Any:
         case Table() if depth >= 0:
             return {text_of(key): _as_json(held, depth - 1) for key, held in value.pairs()}
         case Thing() if depth >= 0:
-            return {name: _as_json(held, depth - 1) for name, held in value.members.values()}
+            return {name: _as_json(held, depth - 1) for name, held in value.pairs()}
     return text_of(value)
 
 

@@ -47,7 +47,10 @@ def validate(shell: Shell, parameter: Parameter, value: Any, line: int) -> None:
     if count is not None and not int(count[1]) <= len(items) <= int(count[2]):
         raise refused(f"-{parameter.name} takes {count[1]} to {count[2]} values")
     for found in filter(None, map(_ATTRIBUTE.fullmatch, parameter.attributes)):
-        block = evaluated.block(_HOLDS[found[1].lower()].replace("GIVEN", found[2].strip()), line)
+        test = _HOLDS[found[1].lower()]
+        if re.search(r"IgnoreCase\s*=\s*\$false|Options\s*=\s*\W?None", found[0], re.IGNORECASE):
+            test = test.replace("-in", "-cin").replace("-match", "-cmatch")
+        block = evaluated.block(test.replace("GIVEN", found[2].strip()), line)
         for item in items:
             if type(item) not in (Unknown, Assumed):
                 holds: list[Any] = []

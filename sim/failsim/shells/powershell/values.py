@@ -103,37 +103,89 @@ class Growing(list[Any]):
         self.of = of
 
 
+KEYS = "KeyCollection"
+"""The element type of an array that stands for the `Keys` or `Values` of a table."""
+
+
 class Table:
-    """A hashtable: names whatever their case; `ordered` is what `[ordered]` makes."""
+    """A hashtable. `ordered` is what `[ordered]` makes; `cased`: its keys are case-sensitive, as with New-Object.
 
-    __slots__ = ("items", "ordered")
+    `generic`: it is a Dictionary of .NET. `unknown`: it was given an unknown key, so any entry may have changed.
+    `views`: its `Keys` and `Values`, once they are asked for; they follow every change.
+    """
 
-    def __init__(self, items: Iterable[tuple[Any, Any]] = (), *, ordered: bool = False) -> None:
+    __slots__ = ("cased", "generic", "items", "ordered", "unknown", "views")
+
+    def __init__(
+        self,
+        items: Iterable[tuple[Any, Any]] = (),
+        *,
+        ordered: bool = False,
+        cased: bool = False,
+        generic: bool = False,
+    ) -> None:
         self.items: dict[Any, tuple[Any, Any]] = {}
-        self.ordered = ordered
+        self.ordered, self.cased, self.generic = ordered, cased, generic
+        self.unknown: Unknown | None = None
+        self.views: tuple[Array, ...] = ()
         for key, value in items:
             self.put(key, value)
 
+    def _slot(self, key: Any) -> Any:
+        return str(key) if self.cased and isinstance(key, str) else folded(key)
+
     def get(self, key: Any) -> Any:
-        found = self.items.get(folded(key))
-        return None if found is None else found[1]
+        return plain(self.held(key))
+
+    def held(self, key: Any) -> Any:
+        """The value as it was stored, which may be NOTHING."""
+        found = self.items.get(self._slot(key))
+        return self.unknown or (None if found is None else found[1])
 
     def has(self, key: Any) -> bool:
-        return folded(key) in self.items
+        return self._slot(key) in self.items
 
     def put(self, key: Any, value: Any) -> None:
-        known = self.items.get(folded(key))
-        self.items[folded(key)] = (key if known is None else known[0], value)
+        if type(key) is Unknown:
+            self.unknown = Unknown(key.why)
+        else:
+            known = self.items.get(self._slot(key))
+            self.items[self._slot(key)] = (key if known is None else known[0], value)
+        self._changed()
 
     def drop(self, key: Any) -> None:
-        self.items.pop(folded(key), None)
+        if type(key) is Unknown:
+            self.unknown = Unknown(key.why)
+        self.items.pop(self._slot(key), None)
+        self._changed()
+
+    def clear(self) -> None:
+        self.items, self.unknown = {}, None
+        self._changed()
 
     def pairs(self) -> Iterator[tuple[Any, Any]]:
-        return iter(self.items.values())
+        """Its keys and values. Raises Unclear."""
+        if self.unknown is not None:
+            raise Unclear(self.unknown)
+        return ((key, plain(value)) for key, value in self.items.values())
+
+    def view(self, *, of_values: bool) -> Array:
+        """Its `Keys` or its `Values`."""
+        if not self.views:
+            self.views = Array(of=KEYS), Array(of=KEYS)
+            self._changed()
+        return self.views[of_values]
+
+    def _changed(self) -> None:
+        for side, view in enumerate(self.views):
+            view[:] = [self.unknown] if self.unknown else [pair[side] for pair in self.pairs()]
 
 
 class Thing:
-    """An object with properties. `kind`: its type; `text`: what it says as a text, where that is no property."""
+    """An object with properties. `kind`: its type; `text`: what it says as a text, where that is no property.
+
+    A member whose name starts with `*` is the interpreter's own.
+    """
 
     __slots__ = ("kind", "members", "text")
 
@@ -143,6 +195,10 @@ class Thing:
         self.text = text
 
     def get(self, name: str) -> Any:
+        return plain(self.held(name))
+
+    def held(self, name: str) -> Any:
+        """The value as it was stored, which may be NOTHING."""
         found = self.members.get(name.lower())
         return None if found is None else found[1]
 
@@ -153,7 +209,13 @@ class Thing:
         known = self.members.get(name.lower())
         self.members[name.lower()] = (name if known is None else known[0], value)
 
+    def pairs(self) -> list[tuple[str, Any]]:
+        """The properties that a script can see."""
+        return [(name, plain(value)) for name, value in self.members.values() if not name.startswith("*")]
 
+
+OPAQUE = "*opaque"
+"""The member of an object whose state is not modelled (see `opaque`): its harmless methods, or `*` for all."""
 CUSTOM = "System.Management.Automation.PSCustomObject"
 CMDLET = "System.Management.Automation.PSScriptCmdlet"
 
@@ -283,6 +345,11 @@ class Nothing:
 NOTHING = Nothing()
 
 
+def plain(value: Any) -> Any:
+    """The value, with `$null` for the output of an empty pipeline."""
+    return None if value is NOTHING else value
+
+
 def folded(key: Any) -> Any:
     """A key as a table finds it."""
     if isinstance(key, str):
@@ -384,7 +451,7 @@ def short(name: str) -> str:
 def text_of(value: Any, joint: str = " ") -> str:
     """The value as a text, as in `"$value"`."""
     match value:
-        case None:
+        case None | Nothing():
             return ""
         case str():
             return str(value)
@@ -421,8 +488,10 @@ def thing_text(value: Thing) -> str:
     if value.text is not None:
         return value.text
     if value.kind == CUSTOM:
-        inner = "; ".join(f"{name}={within(each)}" for name, each in value.members.values())
+        inner = "; ".join(f"{name}={within(each)}" for name, each in value.pairs())
         return f"@{{{inner}}}"
+    if value.has(OPAQUE):
+        raise Unclear(Unknown(f"depends on the text of a {type_name(value)}, which is not modelled"))
     return value.kind
 
 
@@ -588,12 +657,17 @@ _KINDS: dict[str, type] = {
 }  # fmt: skip
 
 
+_SPAN = re.compile(r"(?:([0-9]{1,7})\.)?([01]?[0-9]|2[0-3]):([0-5]?[0-9])(?::([0-5]?[0-9]))?")
+
+
 def convert(name: str, value: Any) -> Any:
     """`[name]value`. Raises Trouble."""
     if type(value) is Unknown:
         raise Unclear(value)
     if name.endswith("[]"):
         inner = name[:-2]
+        if is_of(value, name):  # no conversion, so no copy
+            return value
         items = value if isinstance(value, list) else [] if value is None and inner.lower() != "object" else [value]
         if isinstance(value, str) and inner.lower() == "char":
             items = [Char(char) for char in value]
@@ -633,6 +707,8 @@ def convert(name: str, value: Any) -> Any:
             raise Trouble(
                 "InvalidCastParseTargetInvocation", f'Cannot convert value "{text_of(value)}" to type "{full}".'
             )
+        case "system.array" if isinstance(value, list) and getattr(value, "of", "") == KEYS:
+            return Array(value)
         case "system.object" | "system.array" if low == "system.object" or isinstance(value, list):
             return value
         case "system.array":
@@ -644,13 +720,9 @@ def convert(name: str, value: Any) -> Any:
         case "system.management.automation.scriptblock" if value is None or isinstance(value, Block):
             return value
         case "system.management.automation.pscustomobject":
-            return (
-                Thing(CUSTOM, ((text_of(key), each) for key, each in value.pairs()))
-                if isinstance(value, Table)
-                else value
-            )
+            return _custom(value) if isinstance(value, Table) else value
         case "system.collections.specialized.ordereddictionary":
-            return Table(value.pairs(), ordered=True) if isinstance(value, Table) else value
+            return Table(_stored(value), ordered=True) if isinstance(value, Table) else value
         case "system.collections.hashtable":
             if value is None or isinstance(value, Table):
                 return value
@@ -664,8 +736,11 @@ def convert(name: str, value: Any) -> Any:
         case "system.timespan":
             if isinstance(value, Span):
                 return value
-            number = as_number(value)
-            return Span(int(number or 0) // 10)
+            clock = _SPAN.fullmatch(value) if isinstance(value, str) else None
+            if clock is not None:
+                days, hours, minutes, seconds = (int(part or 0) for part in clock.groups())
+                return Span((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1_000_000)
+            return Span(int(as_number(value) or 0) * (864_000_000_000 if isinstance(value, str) else 1) // 10)
         case "system.type":
             if "." in text_of(value) and not text_of(value).lower().startswith(("system.", "microsoft.")):
                 raise cannot_convert(value, full)  # one that only Add-Type brings
@@ -679,6 +754,8 @@ def convert(name: str, value: Any) -> Any:
         return version(text_of(value))
     if isinstance(value, Thing) and value.kind.lower().endswith(low.rpartition(".")[2]):
         return value
+    if low.endswith((".pscredential", ".securestring")):
+        return None if value is None else Unknown("depends on a credential, which is not known here")
     if low in (
         "system.guid",
         "system.net.ipaddress",
@@ -695,6 +772,16 @@ def convert(name: str, value: Any) -> Any:
             raise cannot_convert(value, name)
         return found
     raise Trouble("TypeNotFound", f"Unable to find type [{name}].")
+
+
+def _stored(table: Table) -> list[tuple[Any, Any]]:
+    return [(key, table.held(key)) for key, _ in table.pairs()]
+
+
+def _custom(table: Table) -> Thing:
+    """`[pscustomobject]@{ ... }`; `PSTypeName` names the type and is no property."""
+    named = ((text_of(key), value) for key, value in _stored(table))
+    return Thing(CUSTOM, (pair for pair in named if pair[0].lower() != "pstypename"))
 
 
 def version(text: str) -> Thing:

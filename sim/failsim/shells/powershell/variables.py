@@ -9,19 +9,23 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.scenario.cmdlets import ALIASES
-from failsim.shells.powershell import statics
+from failsim.shells.powershell import operators, statics
 from failsim.shells.powershell.binding import arguments, cmdlet
 from failsim.shells.powershell.frames import Scope, Stage
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
     NOTHING,
+    OPAQUE,
     Table,
     Thing,
     Trouble,
+    Unclear,
     Unknown,
+    collected,
     each,
     text_of,
 )
+from failsim.shells.reasons import prefixed
 from failsim.shells.windows import is_program
 
 # --- objects and variables ----------------------------------------------------------------------------------
@@ -35,9 +39,14 @@ def _new_object(shell: Shell, stage: Stage, _: Any) -> None:
         return
     made = statics.made(text_of(stage.given.get("TypeName", "PSObject")), each(given) if given is not None else [])
     properties = stage.given.get("Property")
-    if isinstance(properties, Table) and isinstance(made, Thing):
+    if "*" in stage.given or type(properties) is Unknown:
+        made = Unknown("depends on arguments of New-Object that are not known")
+    elif properties is not None and not (isinstance(properties, Table) and isinstance(made, Thing)):
+        raise Trouble("NotFollowed", "-Property of New-Object is not supported for this type")
+    elif properties is not None:
         for key, value in properties.pairs():
-            made.put(text_of(key), value)
+            if text_of(key).lower() != "pstypename" and not made.has(OPAQUE):
+                made.put(text_of(key), value)
     shell.write([made], stage.out)
 
 
@@ -49,6 +58,8 @@ def _add_member(shell: Shell, stage: Stage, item: Any) -> None:
     if isinstance(kind, str) and kind.lower() != "noteproperty":
         short = "Value" not in stage.given  # `Add-Member NAME VALUE`
         name, value = (kind, name) if short else (name, Unknown(f"depends on a {kind}, which is not followed"))
+    if type(name) is Unknown or type(more) is Unknown or "*" in stage.given or not isinstance(to, Thing | Unknown):
+        raise Trouble("NotFollowed", "Add-Member is not supported with these arguments")
     if isinstance(to, Thing):
         if name is not None and to.has(text_of(name)) and not stage.given.get("Force"):
             shell.complain(Trouble("MemberAlreadyExists", f"A member '{text_of(name)}' already exists."), stage.action)
@@ -60,11 +71,32 @@ def _add_member(shell: Shell, stage: Stage, item: Any) -> None:
         shell.write([to], stage.out)
 
 
+def _names(stage: Stage) -> list[str]:
+    """The variables that a cmdlet changes. Raises Trouble unless it is certain which, and how."""
+    given = stage.given
+    try:
+        names = [text_of(name).lower() for name in each(given.get("Name"))]
+        options = " ".join(text_of(given.get(name)) for name in ("*", "Option", "Scope")).lower()
+    except Unclear as unclear:
+        raise Trouble("NotFollowed", prefixed("which variable it changes", unclear.value.why)) from None
+    wild = stage.does not in _REMOVING and any(mark in name for name in names for mark in "*?[")
+    if "allscope" in options or "private" in options or wild or "Name" not in given:
+        raise Trouble("NotFollowed", f"{stage.does} is not supported with these arguments")
+    return [] if given.get("WhatIf") else names
+
+
 def _set_variable(shell: Shell, stage: Stage, item: Any) -> None:
-    value = stage.given.get("Value", None if item is NOTHING else item)
-    name, scope = text_of(stage.given.get("Name")).lower(), _scope(shell, stage)
-    if stage.given.get("WhatIf"):
-        return
+    stage.kept += [] if item is NOTHING else [item]
+    for name in _names(stage):
+        scope = _scope(shell, stage)
+        unchanged = scope.variables.get(name) if stage.does == "Set-Variable" else None
+        value = stage.given.get("Value", collected(stage.kept) if stage.kept else unchanged)
+        _set(shell, stage, scope, name, value)
+        if stage.given.get("PassThru"):
+            shell.write([Thing("PSVariable", (("Name", name), ("Value", value)))], stage.out)
+
+
+def _set(shell: Shell, stage: Stage, scope: Scope, name: str, value: Any) -> None:
     if stage.does == "New-Variable" and name in scope.variables and not stage.given.get("Force"):
         shell.complain(Trouble("VariableAlreadyExists", f"A variable with name '{name}' already exists."), stage.action)
         return
@@ -106,9 +138,21 @@ def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
     )
 
 
+def _begin_remove(_: Shell, stage: Stage) -> None:
+    _names(stage)  # an unknown argument would otherwise only keep it from running
+
+
 def _remove_variable(shell: Shell, stage: Stage, _: Any) -> None:
-    for name in each(stage.given.get("Name")):
-        _scope(shell, stage).variables.pop(text_of(name).lower(), None)
+    scope, patterns = _scope(shell, stage), [operators.wildcard(name) for name in _names(stage)]
+    for name in [name for name in scope.variables if any(pattern.fullmatch(name) for pattern in patterns)]:
+        if name.startswith("*") or (f"*constant {name}" in scope.variables and not stage.given.get("Force")):
+            continue
+        scope.variables.pop(f"*constant {name}", None)
+        if stage.does == "Remove-Variable":
+            scope.variables.pop(name, None)
+            scope.kinds.pop(name, None)
+        else:
+            shell.assign(name, None, scope=scope)
 
 
 def _module(shell: Shell, stage: Stage, _: Any) -> None:
@@ -130,6 +174,8 @@ _MODULES = ("failoverclusters", "microsoft.powershell.management", "microsoft.po
 """Modules that a node of a cluster has on which scripts use its cmdlets."""
 
 
+_REMOVING = ("Remove-Variable", "Clear-Variable")
+BEGIN = dict.fromkeys(_REMOVING, _begin_remove)
 CMDLETS = (
     cmdlet("New-Object", "TypeName ArgumentList Property ComObject", "Strict", "TypeName ArgumentList"),
     cmdlet(
@@ -138,12 +184,12 @@ CMDLETS = (
         "PassThru Force",
         "MemberType Name Value",
     ),
-    cmdlet("Set-Variable", "Name Value Scope Option Description Visibility", "Force PassThru", "Name Value"),
-    cmdlet("New-Variable", "Name Value Scope Option Description Visibility", "Force PassThru", "Name Value"),
+    cmdlet("Set-Variable", "Name Value Scope Option Description", "Force PassThru", "Name Value"),
+    cmdlet("New-Variable", "Name Value Scope Option Description", "Force PassThru", "Name Value"),
     cmdlet("Get-Variable", "Name Scope", "ValueOnly", "Name"),
-    cmdlet("Remove-Variable", "Name Scope", "Force", "Name"),
-    cmdlet("Get-Module", "Name FullyQualifiedName", "ListAvailable All Refresh", "Name"),
-    cmdlet("Get-Command", "Name Module CommandType Noun Verb", "All Syntax", "Name"),
+    *(cmdlet(name, "Name Scope", "Force", "Name") for name in _REMOVING),
+    cmdlet("Get-Module", "Name", "ListAvailable All Refresh", "Name"),
+    cmdlet("Get-Command", "Name", "All", "Name"),
 )
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     "New-Object": _new_object,
@@ -151,6 +197,6 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     **dict.fromkeys(("Set-Variable", "New-Variable"), _set_variable),
     "Set-StrictMode": _strict_mode,
     "Get-Variable": _get_variable,
-    "Remove-Variable": _remove_variable,
+    **dict.fromkeys(_REMOVING, _remove_variable),
     **dict.fromkeys(("Get-Module", "Get-Command"), _module),
 }
