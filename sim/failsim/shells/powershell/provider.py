@@ -291,7 +291,7 @@ def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.T
             text = typed(stage.does, ("Path", f"HKLM:\\{key}"), ("Name", name or "(default)"), *more)
             request = _property_request(shell, stage, target(key), name)
             if request is not None:
-                enter(shell, text, request, stage.call.line, "changed", [stage, key, _parts(missing)])
+                enter(shell, text, request, stage.call.line, "item changed", [stage, key, _parts(missing)])
 
 
 def _parts(trouble: Trouble | None) -> tuple[str, ...]:
@@ -511,7 +511,7 @@ def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing
         return
     more = [(name, given[name]) for name in ("Value", "NewName", "Destination", "Recurse") if given.get(name)]
     text = typed(stage.does, ("Path", f"HKLM:\\{key}"), *more)
-    enter(shell, text, request, stage.call.line, "changed", [stage, key, _parts(missing)])
+    enter(shell, text, request, stage.call.line, "item changed", [stage, key, _parts(missing)])
 
 
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
@@ -543,7 +543,7 @@ THEN: dict[str, Callable[..., None]] = {
     "children": _children_then,
     "matching children": _matching_children_then,
     "resolved": _resolved_then,
-    "changed": _changed_then,
+    "item changed": _changed_then,
     "new key": _new_key,
     "tested": _tested_then,
     "make sure": _make_sure_then,
