@@ -1,0 +1,88 @@
+"""Run scripts in real PowerShell against a stub cluster and registry, and record what they change.
+
+One `pwsh` process runs all scripts, each in a new runspace. A runspace has only the stubs in `stubs/` and the cmdlets
+that `stubs/run.ps1` lists, and starts no programs. This prevents accidents, but it is not a sandbox: .NET is available.
+Run only scripts that the tests wrote.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import subprocess
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any
+
+import failsim
+import pytest
+
+from tests.differential.generator import Script
+from tests.differential.traces import Change, Trace, cluster, save
+
+PWSH = shutil.which("pwsh") if os.name == "posix" else None
+"""On Windows, a script could reach the real registry through .NET, so the tests do not run there."""
+
+
+@dataclass(frozen=True)
+class Executed:
+    """What a script did in `pwsh`. `problems`: an error that ended it, and commands or options that have no stub."""
+
+    trace: Trace
+    problems: tuple[str, ...]
+
+
+def require_pwsh() -> None:
+    """Without `pwsh`, fail in CI and skip elsewhere."""
+    if PWSH is None:
+        assert not os.environ.get("FAILSIM_CI"), "CI needs pwsh: install conda-forge's package 'powershell'"
+        pytest.skip("needs PowerShell 7 (pwsh) on the PATH, on Linux or macOS")
+
+
+def execute(scripts: Sequence[Script]) -> list[Executed]:
+    """Run each script on the first node of a new copy of the cluster in `cluster.yaml`."""
+    assert PWSH is not None
+    with TemporaryDirectory(prefix="failsim-") as name:
+        folder = Path(name)
+        paths = [str(save(script, folder / str(number))) for number, script in enumerate(scripts)]
+        (folder / "job.json").write_text(json.dumps({"scripts": paths, **_initial_state()}), encoding="utf-8")
+        variables = {
+            **{key: value for key, value in os.environ.items() if key.startswith(("DOTNET_", "LD_")) or key == "PATH"},
+            **dict.fromkeys(("HOME", "TEMP", "TMPDIR"), name),
+            "POWERSHELL_TELEMETRY_OPTOUT": "1",
+            "POWERSHELL_UPDATECHECK": "Off",
+        }
+        runner = Path(__file__).with_name("stubs") / "run.ps1"
+        done = subprocess.run(
+            [PWSH, "-NoProfile", "-NonInteractive", "-File", str(runner), "job.json", "results.json"],
+            cwd=folder,
+            env=variables,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=120 + 2 * len(scripts),
+            check=False,
+        )
+        assert done.returncode == 0, done.stdout + done.stderr
+        results = json.loads((folder / "results.json").read_text(encoding="utf-8"))
+    return [Executed(tuple(Change(*change) for change in each["trace"]), tuple(each["problems"])) for each in results]
+
+
+def _initial_state() -> dict[str, Any]:
+    """The nodes, groups, resources, keys and values of the cluster, for the stubs."""
+    begin = failsim.run(cluster()).begin
+    keys = [(node, "\\".join(path), key) for node, tree in begin.registry.items() for path, key in tree.walk()]
+    return {
+        "nodes": begin.nodes,
+        "groups": [(name, group.owner) for name, group in begin.groups.items()],
+        "resources": [(name, each.group, each.type) for name, each in begin.resources.items()],
+        "keys": [(node, path) for node, path, _ in keys],
+        "values": [
+            (node, path, name, value.plain(), value.type)
+            for node, path, key in keys
+            for name, value in key.values.items()
+        ],
+    }

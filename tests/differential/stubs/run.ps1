@@ -1,0 +1,56 @@
+# Runs the scripts of a job, each in a new runspace on a new stub cluster, and writes their traces. See ../pwsh.py.
+param([string]$JobFile, [string]$ResultFile)
+$ErrorActionPreference = 'Stop'
+Add-Type -Path "$PSScriptRoot/World.cs", "$PSScriptRoot/Registry.cs"
+
+# The real cmdlets that a script may use. None of them starts a process or opens a connection.
+$allowed = -split '
+    Add-Content Add-Member Clear-ItemProperty Compare-Object ConvertFrom-Csv ConvertFrom-Json ConvertTo-Json
+    Copy-ItemProperty Export-ModuleMember ForEach-Object Format-List Format-Table Get-ChildItem Get-Command Get-Content
+    Get-Date Get-Item Get-ItemProperty Get-ItemPropertyValue Get-Location Group-Object Import-Csv Import-Module
+    Invoke-Expression Join-Path Measure-Command Measure-Object New-Item New-ItemProperty New-Object New-PSDrive Out-Default
+    Out-File Out-Host Out-Null Out-String Pop-Location Push-Location Remove-Item Remove-ItemProperty Rename-ItemProperty
+    Select-Object Set-Alias Set-Content Set-ItemProperty Set-Location Set-StrictMode Sort-Object Split-Path Test-Path
+    Where-Object Write-Error Write-Host Write-Output Write-Progress Write-Verbose Write-Warning'
+
+$state = [initialsessionstate]::CreateDefault2()
+$kept = @($state.Commands | Where-Object CommandType -in Alias, ExternalScript)
+$state.Commands.Clear()
+$kept | ForEach-Object { $state.Commands.Add($_) }
+foreach ($cmdlet in Get-Command $allowed -CommandType Cmdlet) {
+    $state.Commands.Add([Management.Automation.Runspaces.SessionStateCmdletEntry]::new($cmdlet.Name, $cmdlet.ImplementingType, ''))
+}
+foreach ($stub in (Get-Command "$PSScriptRoot/commands.ps1").ScriptBlock.Ast.EndBlock.Statements) {
+    $body = $stub.Body.Extent.Text -replace '^\{|\}$'
+    $names = if ($stub.Name -like '*.exe') { $stub.Name, ($stub.Name -replace '\.exe$') } else { $stub.Name }
+    $names | ForEach-Object { $state.Commands.Add([Management.Automation.Runspaces.SessionStateFunctionEntry]::new($_, $body)) }
+}
+$state.Providers.Add([Management.Automation.Runspaces.SessionStateProviderEntry]::new('Registry', [Stubs.RegistryProvider], ''))
+$state.Variables.Add([Management.Automation.Runspaces.SessionStateVariableEntry]::new('PSModuleAutoLoadingPreference', 'None', ''))
+[Stubs.World]::SessionState = $state
+
+# A type accelerator takes precedence over the real type of that name.
+$accelerators = [psobject].Assembly.GetType('System.Management.Automation.TypeAccelerators')
+$accelerators::Add('Microsoft.Win32.Registry', [Stubs.Registry])
+$accelerators::Add('Microsoft.Win32.RegistryKey', [Stubs.RegistryKey])
+
+$job = Get-Content -Raw $JobFile | ConvertFrom-Json
+$null = New-Item modules/FailoverClusters/FailoverClusters.psm1 -Force
+$env:PSModulePath = "$PWD/modules"
+$env:PATH = ''
+
+$results = foreach ($script in $job.scripts) {
+    [Stubs.World]::Reset($job.nodes)
+    foreach ($each in $job.groups) { [Stubs.World]::AddGroup($each[0], $each[1]) }
+    foreach ($each in $job.resources) { [Stubs.World]::AddResource($each[0], $each[1], $each[2]) }
+    foreach ($each in $job.keys) { $null = [Stubs.RegistryKey]::Root($each[0]).CreateSubKey($each[1]) }
+    foreach ($each in $job.values) { [Stubs.RegistryKey]::Root($each[0]).CreateSubKey($each[1]).SetValue($each[2], $each[3], $each[4]) }
+    [Stubs.World]::Trace.Clear()
+    try {
+        $null = [Stubs.World]::Run($job.nodes[0], 'Set-Location (Split-Path $args[0]); & $args[0]', @($script), @{})
+    } catch {
+        [Stubs.World]::Problems.Add("ended by an error: $($_.Exception.InnerException.Message)")
+    }
+    @{ trace = [Stubs.World]::Trace.ToArray(); problems = [Stubs.World]::Problems.ToArray() }
+}
+ConvertTo-Json @($results) -Depth 5 -Compress | Set-Content $ResultFile
