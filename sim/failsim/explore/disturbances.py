@@ -9,6 +9,7 @@ could touch: every node is disturbed, and every resource that has a checkpoint o
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import takewhile
 from typing import Any
 
 from failsim.checkpoint.policy import Policy
@@ -85,8 +86,8 @@ def _touched(scenario: Scenario, told: Told) -> tuple[list[str], list[str]]:
     covering = {name for event in written for name, _ in monitor.covering(event)}
     resources = [name for name in plan.resources if name in covering]
     groups = list(dict.fromkeys(plan.resources[name].group for name in resources))
-    last = max(monitor.commands, default=0)
-    moves = (each for each in told.history[:last] if isinstance(each, events.GroupOwner) and each.group in groups)
+    unharmed = takewhile(lambda event: not isinstance(event, events.Fault), told.history)
+    moves = (each for each in unharmed if isinstance(each, events.GroupOwner) and each.group in groups)
     nodes = [*map(plan.first_owner, groups), *(each.node for each in written if each.node), *(m.owner for m in moves)]
     if _may_do_more(scenario, {monitor.commands[event.command].step for event in written}):
         text = "\n".join(step.act.text for step in scenario.steps if isinstance(step.act, Script)).lower()

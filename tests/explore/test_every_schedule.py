@@ -1,0 +1,113 @@
+"""A check judges every write, rejected command and unresolved command of every schedule, not those of one run."""
+
+from __future__ import annotations
+
+import io
+from pathlib import Path
+
+import failsim
+from failsim.explore.check import Check, check
+from failsim.explore.disturbances import disturbed
+from failsim.explore.lossmap import loss_map
+from failsim.explore.sweep import sweep
+from failsim.history.account import Entry, Location, Status
+from failsim.judge.alike import key
+from failsim.judge.monitor import Monitor
+from failsim.report.check import show_check
+from failsim.scenario.model import Scenario
+from rich.console import Console
+
+CLUSTER = r"""scenario: A role that may take long to stop
+cluster:
+  profile: wsfc
+  nodes: [A, B]
+  groups: {G: {preferred_owners: [A], resources: {R: {checkpoints: ['SOFTWARE\R']}}}}
+  timing: {resource_offline: {between: [1s, 100s]}}
+registry: {all: {'HKLM\SOFTWARE\R': {Port: 80}}}
+"""
+QUICK = CLUSTER.replace("{between: [1s, 100s]}", "1s")
+EDIT = r"Set-ItemProperty HKLM:\SOFTWARE\R Port 81"
+
+
+def if_slow(command: str) -> Scenario:
+    """A script that runs the command, in line 4, only if the role takes more than a minute to stop."""
+    text = f"""Stop-ClusterGroup G -Wait 60
+        if ((Get-ClusterGroup G).State -ne 'Offline') {{
+            Start-Sleep 60
+            {command}
+        }}
+        Start-ClusterGroup G"""
+    return failsim.runbook("change.ps1", failsim.loads(CLUSTER), text=text)
+
+
+def shown(result: Check, **more: object) -> str:
+    out = Console(file=io.StringIO(), width=200)
+    show_check({**result.to_json(), **more}, lambda token: failsim.replay(token, result.scenario), out)
+    return out.file.getvalue()
+
+
+def test_a_write_of_another_schedule_is_judged_also_from_yaml_and_tokens() -> None:
+    scenario = if_slow(EDIT)
+    assert failsim.run(scenario).passed
+    for each in (scenario, failsim.loads(scenario.text)):
+        result = check(each)
+        assert list(result.failing) == ["writes: line 4: expected kept or superseded, found lost (offline-edit)"]
+        assert failsim.replay(result.counterexample).failures == tuple(result.failing)
+    assert sweep(scenario, seeds=6, jobs=1).passed is False
+
+
+def test_a_command_that_another_schedule_rejects_fails_the_check() -> None:
+    result = check(if_slow(r"Add-ClusterCheckpoint -ResourceName R -RegistryCheckpoint 'SOFTWARE\R'"))
+    assert [line.split(": ")[:2] for line in result.failing] == [["commands", "line 4"]]
+
+
+def test_a_command_that_is_unresolved_in_another_schedule_leaves_every_search_inconclusive(tmp_path: Path) -> None:
+    scenario = if_slow(r".\setup.exe /quiet")
+    results = (
+        check(scenario),
+        loss_map(scenario, ["resource_offline/R/1"]),
+        sweep(scenario, seeds=6, jobs=1, out=tmp_path),
+        sweep(scenario, seeds=6, jobs=1, out=tmp_path),
+    )
+    for result in results:
+        assert result.passed is None
+        assert [each.location for each in result.unresolved] == [Location(4)]
+        assert [each["line"] for each in result.to_json()["passed_over"]] == [4]
+    assert results[0].unfinished == ()
+    assert "What would make it finish" not in shown(results[0])
+
+
+def test_states_differ_by_unresolved_commands_but_not_by_unreached_ones() -> None:
+    plain = Monitor(failsim.run(failsim.loads(CLUSTER)).begin)
+    for status, same in ((Status.NOT_REACHED, True), (Status.UNRESOLVED, False), (Status.ASSUMED, False)):
+        other = plain.copy()
+        other.note(Entry(status, Location(1), "setup.exe", "for a reason"))
+        assert (key(other) == key(plain)) is same
+
+
+def test_a_script_is_disturbed_where_its_undisturbed_run_does_nothing() -> None:
+    text = f"""Start-Sleep 30
+        if ((Get-ClusterGroup G).OwnerNode.Name -eq 'B') {{ {EDIT} }}"""
+    tried = dict(disturbed(failsim.runbook("change.ps1", failsim.loads(QUICK), text=text)))
+    assert list(tried) == ["A fails", "A restarts", "B fails", "B restarts", "R fails", "somebody moves G"]
+    assert list(check(tried["somebody moves G"]).failing) == [
+        "writes: line 2: expected kept or superseded, found stranded (wrong-node)"
+    ]
+
+
+def test_a_command_that_a_disturbance_rejects_is_tolerated() -> None:
+    scenario = failsim.runbook("change.txt", failsim.loads(QUICK), text=f"{EDIT}\nMove-ClusterGroup G -Node B")
+    result = check(dict(disturbed(scenario))["B fails"])
+    assert result.passed
+    strict = failsim.loads(result.scenario.text.replace("survive-unless-rejected", "survive"))
+    assert {line.split(": ")[0] for line in check(strict).failing} == {"commands"}
+
+
+def test_no_tick_is_printed_next_to_a_loss() -> None:
+    steps = f"steps: [{{on: B, do: '{EDIT}', as: edit}}]\nexpect: {{resources: {{R: Online}}}}\n"
+    result = check(failsim.loads(QUICK + steps))
+    assert (result.passed, result.unjudged) == (True, ("edit",))
+    assert "every expectation holds" not in shown(result)
+    safe = check(failsim.runbook("change.ps1", failsim.loads(QUICK), text=EDIT))
+    assert "every expectation holds" in shown(safe)
+    assert "every expectation holds" not in shown(safe, disturbed={"A fails": {"passed": False}})
