@@ -47,6 +47,7 @@ GENERATIONS = sized(10, 40, 500)
 
 # reference/, quality/
 REFERENCE = sized(240, 1_200, 12_000)  # timelines of each kind beside the independent reference
+SUPERSEDED = sized(6, 150, 2_000)  # procedures that are run again without the writes that supersede others
 ADVICE = sized(40, 120, 1_200, few=60)  # timelines in which the advice is followed: each reaches other rules
 
 # registry/, scenario/, fuzz/, hives/, wine/, clusters/

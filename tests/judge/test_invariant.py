@@ -135,7 +135,9 @@ def test_a_rejected_edit_is_one_failure() -> None:
 
 def test_a_wait_that_times_out_is_no_rejection() -> None:
     slow = CLUSTER.replace("  groups:", "  timing: {resource_offline: 20s}\n  groups:")
-    verdict = run("cluster res R /offline /wait:1", "timeout /t 30", "cluster res R /online", file="a.cmd", cluster=slow)
+    verdict = run(
+        "cluster res R /offline /wait:1", "timeout /t 30", "cluster res R /online", file="a.cmd", cluster=slow
+    )
     assert verdict.monitor.refused
     assert verdict.passed
 

@@ -112,7 +112,7 @@ def test_what_waits_comes_on_top_of_the_pace(wait: str) -> None:
 def test_commands_on_a_line_follow_at_once() -> None:
     steps = failsim.runbook("x.txt", CLUSTER, text=f"{PORT}; reg query {SPOOLER}; {PORT}").steps
     assert [each.when for each in steps[1:3]] == [After(0), After(0)]
-    assert [each.label for each in steps] == ["line 1, command 1", None, "line 1, command 3", None]
+    assert [each.label for each in steps] == ["line 1, command 1", "line 1, command 2", "line 1, command 3", None]
 
 
 @pytest.mark.parametrize(("joined", "data"), [("||", 8080), ("&&", 80)])

@@ -212,7 +212,7 @@ REASONS = (
     Reason(
         Cause.SHARED_KEY,
         "and saved, but another resource that checkpoints the same or an overlapping key restored its own image over "
-        "it",
+        "it, or will",
         lambda case: case.overruled,
     ),
     Reason(
