@@ -24,7 +24,7 @@ from failsim.scenario.loading.steps import Steps
 from failsim.scenario.model import Scenario, Script
 from failsim.scenario.not_here import PROMPT
 from failsim.scenario.side_effects import command_name
-from failsim.scenario.supplied import as_keys
+from failsim.scenario.supplied import as_keys, is_modelled_change
 from failsim.scenario.times import LONGEST, format_time, parse_time
 from failsim.scenario.typed import (
     LEAVES,
@@ -52,6 +52,7 @@ RUNBOOK_FILE = Kind("a runbook is a text of commands", (".txt", ".cmd", ".bat", 
 NO_INPUTS = Inputs()
 
 _MARKED = re.compile(r"\bfailsim:\s*harmless\b", re.IGNORECASE)
+_SUPPLIABLE = re.compile(r"\A(?P<command>[a-z][\w.-]*)(?!\S)|%(?P<percent>\w+)%|\$env:(?P<env>\w+)", re.IGNORECASE)
 _COMMENT = {"cmd": "rem failsim: harmless\n", "powershell": "# failsim: harmless\n"}
 
 
@@ -110,7 +111,10 @@ class Runbook:
     def scenario(self, *, failing: str | None = None) -> Scenario:
         """The scenario. `failing`: the node that loses power afterwards."""
         items = [_step(line, first=not number) for number, line in enumerate(self.lines)]
-        steps = Steps(self._source, self.cluster.cluster).steps(Item(items, 1, 1), None)
+        try:
+            steps = Steps(self._source, self.cluster.cluster).steps(Item(items, 1, 1), None)
+        except ScenarioError as error:
+            raise ScenarioError(error.file, error.line, error.column, error.problem + self._option(error)) from None
         written = [
             (step, {key: value for key, value in item.data().items() if key != "line" or isinstance(step.act, Script)})
             for step, item in zip(steps, items, strict=True)
@@ -125,6 +129,18 @@ class Runbook:
             after=low if low == high else Window(low, high),
             detail=f": {pace} from line to line",
         )
+
+    def _option(self, error: ScenarioError) -> str:
+        """The option that would settle an error at a variable, or at a command that failsim does not model."""
+        for typed in (line.command for line in self.lines if error.file == self._source.file):
+            for found in _SUPPLIABLE.finditer(typed.value):
+                if typed.place(found.start()) != (error.line, error.column):
+                    continue
+                if found["command"] is None:
+                    return f", or add --env {found['percent'] or found['env']}=VALUE"
+                if not is_modelled_change(found["command"]):
+                    return f"; if it changes no registry key, service or cluster, add --harmless {found['command']}"
+        return ""
 
     def _read(self, line: Typed, nodes: tuple[str | None, ...], *, powershell: bool = False) -> None:
         """Take a line, typed on these nodes: it leads to another node or back, or is a step or several."""
