@@ -83,7 +83,7 @@ def run(file: str, text: str) -> tuple[list[int], list[int]]:
             [5],
             [],
         ),
-        ("class A { [void] Go() { # don't\nEDIT } }\nEDIT\n[A]::new().Go()", [3], [4]),
+        ("class A { [void] Go() { # don't\nEDIT } }\nEDIT\n[A]::new().Go()", [3], [2, 4]),
         ("if ([Environment]::Nope) { EDIT }", [], [1]),
         ("cmd /c 'echo 1 > %TEMP%\\x.done'\nif (Test-Path $env:TEMP\\x.done) { EDIT }", [2], []),
         ("#requires -Version 7\n$x = (Get-Process x) ? 1 : 2\nif ($x -eq 1) { EDIT }", [], [3]),

@@ -12,6 +12,7 @@ from failsim.scenario.command import Command, OnResource, ResourceVerb, SetValue
 from failsim.scenario.model import Script, Step
 from failsim.shells import starting
 from failsim.shells.machine import Answer, Clock, End, Enter, Look, PassOver, Pause, Say
+from failsim.shells.reasons import MARK_HARMLESS
 from msgspec.structs import replace
 
 
@@ -41,6 +42,7 @@ class Patient:
     """Takes the resource offline, waits until it is, writes what it has counted, and brings it online."""
 
     disks = None
+    reached = 1
 
     def __init__(self, line: int = 0, looks: int = 0) -> None:
         self.line, self.looks = line, looks
@@ -118,6 +120,7 @@ class Passer:
     """Passes one line over, and ends."""
 
     disks = None
+    reached = 1
 
     def __init__(self, begun: bool = False) -> None:
         self.begun = begun
@@ -138,7 +141,7 @@ class Passer:
 def test_what_a_script_passes_over_is_in_the_verdict() -> None:
     scenario = replace(sim.loads(json.dumps(CLUSTER)), steps=(Step(act=Script("passer", "", "NODE1", "change.cmd")),))
     verdict = sim.run(scenario)
-    right = {"line": 7, "text": "setup.exe /quiet", "why": "nobody knows what it changes"}
+    right = {"line": 7, "text": "setup.exe /quiet", "why": "nobody knows what it changes", "remedy": MARK_HARMLESS}
     assert verdict.to_json()["passed_over"] == [right]
     assert "passed_over" not in sim.run(sim.loads(json.dumps(CLUSTER))).to_json()
 

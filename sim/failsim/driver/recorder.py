@@ -18,12 +18,13 @@ class Recorder:
     `initial`: each node's registry when time starts.
     """
 
-    __slots__ = ("_events", "_last", "initial", "ledger", "typed_on", "writes")
+    __slots__ = ("_events", "_last", "expect", "initial", "ledger", "typed_on", "writes")
 
     def __init__(self, begin: Begin, ledger: Callable[[Begin], Ledger] = Ledger) -> None:
         self._events: list[AnyEvent] = [begin]
         self._last = begin.id
         self.initial = begin.registry
+        self.expect = begin.expect
         self.ledger = ledger(begin)
         self.typed_on: dict[int, str] = {}
         self.writes = 0
@@ -32,6 +33,7 @@ class Recorder:
         """An independent recorder of the same history so far."""
         other = Recorder.__new__(Recorder)
         other._events, other._last, other.initial = list(self._events), self._last, self.initial
+        other.expect = self.expect
         other.ledger, other.typed_on, other.writes = self.ledger.copy(), dict(self.typed_on), self.writes
         return other
 

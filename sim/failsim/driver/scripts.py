@@ -23,6 +23,8 @@ from failsim.history import events
 from failsim.history.account import Entry, Location, Status
 from failsim.scenario.command import RegistryRequest, SetParameters
 from failsim.scenario.model import Do, Script
+from failsim.scenario.supplied import assumed
+from failsim.shells.accounting import entry_of
 from failsim.shells.machine import Answer, Ask, Clock, End, Enter, Look, Note, PassOver, Pause, Say
 from failsim.shells.surroundings import Surroundings, names_of
 from failsim.shells.watching import watched
@@ -92,15 +94,25 @@ def _begin(world: World, _: Running, effect: Begin) -> None:
     assert isinstance(act, Script)
     registry = world.machines[act.node].registry.root
     found = Surroundings(
-        names_of(world.plan), act.node, act.files, registry, code_page=act.code_page, inputs=act.inputs
+        names_of(world.plan),
+        act.node,
+        act.files,
+        registry,
+        code_page=act.code_page,
+        inputs=act.inputs,
+        collected=world.plan.collected,
     )
     world.scripts[effect.index] = Playing(watched(act.shell, act.text, found), act.node)
+    for entry in assumed(act.inputs):
+        world.recorder.ledger.note(entry)
 
 
 def _resume(world: World, running: Running, effect: Resume) -> Ask:
     playing = world.scripts[effect.index]
     asked: Ask = End(1, f"{playing.node}, where it ran, has lost power")
-    if not playing.gone:
+    if playing.gone:
+        _interrupted(world, effect.index)
+    else:
         playing.machine.disks = disks(world)
         asked = playing.machine.resume(playing.answer)
     while (answer := _answer_at_once(world, effect.index, asked)) is not None:
@@ -116,15 +128,22 @@ def _resume(world: World, running: Running, effect: Resume) -> Ask:
         case PassOver(line=line, text=text, why=why):
             fields = {"step": effect.index + 1, "line": line, "text": text, "why": why}
             world.report(running, events.PassedOver, playing.node, **fields)
-            entry = Entry(
-                Status.UNRESOLVED, asked.location or Location(line), text, why, asked.remedy, effect.index + 1
-            )
-            world.recorder.ledger.note(entry)
+            _note(world, effect.index, entry_of(asked))
         case End(status=status, why=why) if why:
             act = world.steps[effect.index].act
             assert isinstance(act, Script)
             _tell(world, running, effect.index, act.name, status, why)
     return asked
+
+
+def _interrupted(world: World, index: int) -> None:
+    """A script has gone with its node. That leaves a procedure half done; other scenarios say what they expect."""
+    playing, act = world.scripts[index], world.steps[index].act
+    assert isinstance(act, Script)
+    if world.recorder.expect.changes is not None:
+        why = f"{playing.node} loses power while the script runs, so the rest of it is not run"
+        remedy = "check the script without that fault, or run it on a node that stays up"
+        _note(world, index, Entry(Status.UNRESOLVED, Location(playing.machine.reached), act.name, why, remedy))
 
 
 def _answer_at_once(world: World, index: int, asked: Ask) -> Answer | None:
@@ -133,11 +152,15 @@ def _answer_at_once(world: World, index: int, asked: Ask) -> Answer | None:
         case Clock():
             return Answer(now=world.plan.starts_at + world.now)
         case Note(entry=entry):
-            world.recorder.ledger.note(replace(entry, step=index + 1))
+            _note(world, index, entry)
             return Answer()
         case Look(instant=True):
             return look(world, asked.node or world.scripts[index].node, asked.command)
     return None
+
+
+def _note(world: World, index: int, entry: Entry) -> None:
+    world.recorder.ledger.note(replace(entry, step=index + 1))
 
 
 def _tell(world: World, running: Running, index: int, text: str, status: int, output: str) -> None:
@@ -147,6 +170,7 @@ def _tell(world: World, running: Running, index: int, text: str, status: int, ou
     fields = {"text": text, "by": events.OPERATOR, "step": index + 1, "label": label, "error": None}
     status = int(status)  # one that a shell is unsure of is of a type of its own
     world.report(running, events.Command, playing.node, status=status, output=output, **fields)
+    world.recorder.ledger.locate(running.because[-1], Location(playing.machine.reached))
 
 
 def _enter(world: World, running: Running, effect: EnterCommand) -> Asked:

@@ -39,6 +39,10 @@ class Location(Struct, frozen=True, order=True):
         return {"line": self.main_line, **({"called_file": self.file, "called_line": self.line} if self.file else {})}
 
 
+STOPPED = "stopped"
+"""The code of an entry whose command did not run because an error or `exit` with an error code came first."""
+
+
 class Status(StrEnum):
     """Why a command is in the account. Commands that were executed and modelled are in the history instead."""
 
@@ -51,6 +55,7 @@ class Entry(Struct, frozen=True, order=True):
     """One command, as written, and the reason for its status.
 
     `remedy` tells the user which option would settle an unresolved command. `step` counts from 1; the driver sets it.
+    `code`: the kind of reason, where a program needs to know it.
     """
 
     status: Status
@@ -59,6 +64,7 @@ class Entry(Struct, frozen=True, order=True):
     why: str
     remedy: str = ""
     step: int = 0
+    code: str = ""
 
     def to_json(self) -> dict[str, Any]:
         """The entry as `passed_over`, `not_reached` and `assumptions` list it."""

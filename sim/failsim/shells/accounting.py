@@ -8,7 +8,7 @@ from functools import lru_cache
 from failsim.history.account import Entry, Location, Status
 from failsim.shells.disks import decoded
 from failsim.shells.machine import Ask, Note, PassOver
-from failsim.shells.reasons import MARK_HARMLESS, remedy_of
+from failsim.shells.reasons import MARK_HARMLESS, code_of, remedy_of
 from failsim.shells.surroundings import Surroundings
 from msgspec.structs import replace
 
@@ -44,10 +44,16 @@ def _is_marked(location: Location, text: str, surroundings: Surroundings) -> boo
     return location.main_line in marked_lines(text)
 
 
+def entry_of(asked: PassOver) -> Entry:
+    """The entry of the account for a command that is passed over."""
+    location = asked.location or Location(asked.line)
+    return Entry(Status.UNRESOLVED, location, asked.text, asked.why, asked.remedy, code=asked.code)
+
+
 def settled(asked: Ask, text: str, surroundings: Surroundings) -> Ask:
     """An unresolved command with its remedy, or as an assumption if a comment in `text` declares it harmless."""
     if isinstance(asked, PassOver):
-        entry = Entry(Status.UNRESOLVED, asked.location or Location(asked.line), asked.text, asked.why, asked.remedy)
+        entry = entry_of(asked)
     elif isinstance(asked, Note) and asked.entry.status is Status.UNRESOLVED:
         entry = asked.entry
     else:
@@ -55,6 +61,7 @@ def settled(asked: Ask, text: str, surroundings: Surroundings) -> Ask:
     if _is_marked(entry.location, text, surroundings):
         return Note(Entry(Status.ASSUMED, entry.location, entry.text, "a comment declares it harmless"))
     why, remedy = str(entry.why), entry.remedy or remedy_of(entry.why) or MARK_HARMLESS
+    code = entry.code or code_of(entry.why)
     if isinstance(asked, PassOver):
-        return replace(asked, why=why, remedy=remedy)
-    return Note(replace(entry, why=why, remedy=remedy))
+        return replace(asked, why=why, remedy=remedy, code=code)
+    return Note(replace(entry, why=why, remedy=remedy, code=code))

@@ -83,7 +83,7 @@ class PassOver(Struct, frozen=True):
     """Say that what stands on this line is not run, though it could change a registry, a service or the cluster.
 
     It becomes an event and an unresolved entry of the account. `location` None: that line of the procedure itself.
-    `remedy`: the option that would settle it; empty: the general advice.
+    `remedy`: the option that would settle it; empty: the general advice. `code`: as in `Entry`.
     """
 
     line: int
@@ -91,6 +91,7 @@ class PassOver(Struct, frozen=True):
     why: str
     location: Location | None = None
     remedy: str = ""
+    code: str = ""
 
 
 class Note(Struct, frozen=True):

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from failsim.history.account import STOPPED
+
 MISSING_FILE = "missing-file"
 """The code of a reason: nobody knows whether a file exists."""
 
@@ -25,6 +27,13 @@ class Reason(str):
 
     def __reduce__(self) -> tuple[type, tuple[str, str, str]]:
         return Reason, (str(self), self.remedy, self.code)
+
+
+def stopped(why: str) -> Reason:
+    """The reason for a command that does not run because the script has met an error, or has given up."""
+    return Reason(
+        why, "make the script get this far, with --on NODE, arguments after '--' or the cluster file", STOPPED
+    )
 
 
 def prefixed(prefix: str, why: str) -> str:

@@ -9,7 +9,7 @@ from itertools import pairwise
 from typing import Any
 
 from failsim.scenario.cmdlets import ALIASES
-from failsim.shells.powershell import doubt, evaluated, files, functions, programs
+from failsim.shells.powershell import changes, doubt, evaluated, files, functions, launching, programs, tracking
 from failsim.shells.powershell.binding import COMMON, arguments, bind
 from failsim.shells.powershell.cmdlets import (
     BEGIN,
@@ -40,6 +40,7 @@ def begin(shell: Shell, stage: Stage, piped: bool) -> None:
     """Find out what a command is, and give it its arguments. Raises Trouble."""
     name = stage.call.name
     stage.kept = []
+    tracking.begin(shell, stage)
     _set_variables(shell, stage)
     if isinstance(name, Block):
         functions.begin(shell, stage, name.code, piped)
@@ -104,6 +105,10 @@ def _set_variables(shell: Shell, stage: Stage) -> None:
 
 def take(shell: Shell, stage: Stage, item: Any) -> None:
     """An object comes to a command; NOTHING: it is the first one, and runs by itself."""
+    stage.took = True
+    is_cmdlet = stage.does not in ("function", "program")
+    if (is_cmdlet and changes.must_prove(stage.does)) or (stage.does == "program" and item is NOTHING):
+        tracking.expect_proof(shell, stage)
     unknown = None if stage.does in _TAKES_ANYTHING else doubt.held(stage, item)
     if stage.does == "function" and type(item) is Unknown:
         unknown = item
@@ -131,7 +136,13 @@ def go_on(shell: Shell, then: Then) -> None:
         doubt.depends(shell, stage, unclear.value, NOTHING)
 
 
-_THEN = {**THEN, **doubt.THEN}
+_THEN = {
+    **THEN,
+    **doubt.THEN,
+    **launching.THEN,
+    **tracking.THEN,
+    "not trapped": lambda shell, frame: shell.leave(frame.values.pop()),
+}
 
 _TAKES_ANYTHING = frozenset(
     [
@@ -174,9 +185,11 @@ def _take(shell: Shell, stage: Stage, item: Any) -> None:
 
 def finish(shell: Shell, stage: Stage) -> None:
     """No more objects come."""
+    tracking.finish(shell, stage)
     if stage.does == "function":
         functions.finish(shell, stage)
-    elif stage.does == "program":
+    elif stage.does == "program" and stage.given["Reads"]:
+        tracking.expect_proof(shell, stage)
         programs.finish(shell, stage)
     elif stage.does in FINISH and "*" not in stage.given:
         FINISH[stage.does](shell, stage)

@@ -12,6 +12,8 @@ from collections.abc import Sequence
 from hashlib import sha256
 from typing import Any
 
+from failsim.history.account import Location
+from failsim.shells.powershell.inventory import BODY, COMMAND, METHOD, STATEMENT, Inventory, plain_name
 from failsim.shells.powershell.scanning import Node
 from failsim.shells.powershell.values import Int64, Kind, UInt64, sized
 from failsim.shells.surroundings import SyntaxProblem
@@ -20,9 +22,12 @@ Step = tuple[Any, ...]
 
 
 class Parameter:
-    """A parameter of a function: its type as written, and what its attributes say."""
+    """A parameter of a function: its type as written, and what its attributes say.
 
-    __slots__ = ("aliases", "attributes", "kind", "mandatory", "name", "piped", "piped_by_name", "position")
+    `sets`: the parameter sets to which it belongs (an empty name: all), each with whether it is mandatory there.
+    """
+
+    __slots__ = ("aliases", "attributes", "kind", "mandatory", "name", "piped", "piped_by_name", "position", "sets")
 
     def __init__(self, name: str, kind: str, attributes: Sequence[str]) -> None:
         self.name = name
@@ -32,9 +37,24 @@ class Parameter:
         self.aliases = tuple(re.findall(r"\w+", " ".join(re.findall(r"\[alias\(([^)]*)", plain))))
         place = re.search(r"[(,]position=(\d+)", plain)
         self.position = None if place is None else int(place[1])
-        self.mandatory = "mandatory" in plain and "mandatory=$false" not in plain
+        declared = [
+            each for each in attributes if re.match(r"\[\s*(?:[\w.]+\.)?Parameter(?:Attribute)?\s*\(", each, re.I)
+        ]
+        self.sets = tuple(
+            (_set_name("ParameterSetName", each), _MANDATORY.search(each) is not None) for each in declared or [""]
+        )
+        self.mandatory = any(mandatory for _, mandatory in self.sets)
         self.piped = "valuefrompipeline" in plain.replace("valuefrompipelinebypropertyname", "")
         self.piped_by_name = "valuefrompipelinebypropertyname" in plain
+
+
+_MANDATORY = re.compile(r"[(,]\s*Mandatory\b(?!\s*=\s*(?:\$false|0)\b)", re.IGNORECASE)
+
+
+def _set_name(key: str, attributes: str) -> str:
+    """The value of an attribute's argument, such as `Apply` in `ParameterSetName = 'Apply'`; empty if it is missing."""
+    found = re.search(rf"""\b{key}\s*=\s*['"]([^'"]*)""", attributes, re.IGNORECASE)
+    return "" if found is None or found[1] == "__AllParameterSets" else found[1]
 
 
 class Doubt:
@@ -43,82 +63,119 @@ class Doubt:
     `first`: so many of them run where a condition holds, and the others where it does not.
     """
 
-    __slots__ = ("first", "nodes", "source")
+    __slots__ = ("_points", "first", "nodes", "source")
 
     def __init__(self, source: Compiler, nodes: Sequence[Node], first: int = 0) -> None:
         self.source = source
         self.nodes = nodes
         self.first = first
+        self._points: int | None = None
+
+    @property
+    def points(self) -> int:
+        """The points of the inventory in these statements."""
+        if self._points is None:
+            self._points = self.source.inventory.within(self.nodes)
+        return self._points
 
 
 class Code:
     """What a script, a function or a block runs. `number` names it within its script.
 
-    `lines`, `offsets`: where each step stands.
+    `lines`, `offsets`: where each step stands. `begins`: the statements that begin at each step, and `leads_to`: all
+    that does not run if the step is left out; both as points of the inventory. `body`: its own number there.
 
-    `named`: the blocks `begin`, `process` and `end`, where they are written out. `bound`: it takes what every cmdlet
-    takes, and nothing that it does not name. `whole`: all of it, as it is written.
+    `named`: the blocks `begin`, `process` and `end`, where they are written out. The code runs each of them once; a
+    pipeline runs `defaults`, which gives parameters their default values, and then the blocks as objects come.
+    `bound`: it takes what every cmdlet takes, and nothing that it does not name. `whole`: all of it, as it is written.
     """
 
-    __slots__ = ("bound", "lines", "named", "number", "offsets", "parameters", "steps", "whole")
+    __slots__ = (
+        *("begins", "body", "bound", "default_set", "defaults", "leads_to", "lines", "named", "number", "offsets"),
+        *("parameters", "steps", "whole"),
+    )
 
-    def __init__(self, number: int, whole: Doubt) -> None:
+    def __init__(self, number: int, whole: Doubt, body: int) -> None:
         self.number = number
         self.whole = whole
+        self.body = body
         self.steps: list[Step] = []
         self.lines: list[int] = []
         self.offsets: list[int] = []
+        self.begins: list[int] = []
+        self.leads_to: list[int] = []
         self.parameters: tuple[Parameter, ...] = ()
         self.named: dict[str, Code] = {}
+        self.defaults = self
+        self.default_set = ""
         self.bound = False
 
 
 class Compiler:
     """Makes the codes of one text. `inside`: the line of the script that runs this text, if it is none of its own.
 
-    `called`: it is a script for itself, which `exit` leaves.
+    `called`: it is a script for itself, which `exit` leaves. `file`: its name, if it is in a file of its own.
+    `functions`: the names of the functions that it defines, by their lower case.
     """
 
-    def __init__(self, text: str, inside: int | None = None, *, called: bool = False) -> None:
+    inventory: Inventory
+
+    def __init__(self, text: str, inside: int | None = None, *, called: bool = False, file: str = "") -> None:
         self.text = text
         self.called = called
+        self.file = file
         self._inside = inside
         self._breaks = [at for at, char in enumerate(text) if char == "\n"]
+        self.identity = int.from_bytes(sha256(f"{inside}:{text}".encode("utf-8", "surrogatepass")).digest()[:8])
         # A code is known by its number, in other processes too: a text that is run later has numbers of its own.
-        self._count = 0 if inside is None else int.from_bytes(sha256(f"{inside}:{text}".encode()).digest()[:8])
-        self.functions: set[str] = set()
+        self._count = 0 if inside is None else self.identity
+        self.functions: dict[str, str] = {}
 
     def line(self, offset: int) -> int:
+        """The line of the procedure that an offset belongs to."""
         return bisect(self._breaks, offset - 1) + 1 if self._inside is None else self._inside
 
+    def location(self, offset: int) -> Location:
+        """The file and line of an offset."""
+        if not self.file:
+            return Location(self.line(offset))
+        return Location(bisect(self._breaks, offset - 1) + 1, self.file, self.line(offset))
+
     def script(self, node: Node) -> Code:
-        """The code of a script or a block."""
-        _, _, params, named, body, bound = node
-        code = self._new([*body, *(each for statements in named.values() for each in statements)])
-        code.bound = bound or any("parameter" in "".join(param[5]).lower() for param in params)
+        """The code of the whole text."""
+        self.inventory = Inventory(node)
+        return self.body(node)
+
+    def body(self, node: Node) -> Code:
+        """The code of a script, a function or a block."""
+        _, begin, params, named, body, bound = node
+        number = self.inventory.point(BODY, begin).bit_length() - 1
+        code = self.code([*body, *(each for statements in named.values() for each in statements)], number)
+        code.bound = bool(bound) or any("parameter" in "".join(param[5]).lower() for param in params)
         code.parameters = tuple(Parameter(name, kind, said) for _, _, name, kind, _, said in params)
+        code.default_set = _set_name("DefaultParameterSetName", "".join(bound))
         part = Part(self, code)
-        for parameter, (_, at, _, _, default, _) in zip(code.parameters, params, strict=True):
-            if parameter.mandatory:
-                part.step(at, "ask for", parameter.name)
-            over = part.later()
-            part.step(at, "unless given", parameter.name, over)
-            part.value(default or ("const", at, None))
-            part.step(at, "default", parameter)
-            part.here(over)
-        for name, statements in named.items():
-            inner = self._new(statements)
-            section = Part(self, inner)
-            section.statements(statements)
-            section.close()
-            code.named[name] = inner
+        if named:
+            code.defaults = self.code([], number)
+            defaults = Part(self, code.defaults)
+            defaults.defaults(code.parameters, params)
+            for name in sorted(named.keys() - {"begin", "process", "end"}):  # `dynamicparam`, `clean`
+                defaults.statement(("unsupported", begin, name, named[name]))
+            defaults.close()
+            part.step(begin, "section", code.defaults)
+        else:
+            part.defaults(code.parameters, params)
+        for name in ("begin", "process", "end"):
+            if name in named:
+                part.section(begin, name, named[name])
         part.statements(body)
         part.close()
         return code
 
-    def _new(self, nodes: Sequence[Node]) -> Code:
+    def code(self, nodes: Sequence[Node], body: int) -> Code:
+        """A code without steps, for these statements of a body."""
         self._count += 1
-        return Code(self._count, Doubt(self, nodes))
+        return Code(self._count, Doubt(self, nodes), body)
 
 
 class Part:
@@ -127,9 +184,15 @@ class Part:
     def __init__(self, compiler: Compiler, code: Code) -> None:
         self.compiler = compiler
         self.code = code
+        self.inventory = compiler.inventory
+        self._begins = self._leads_to = 0
 
-    def step(self, offset: int, *what: Any) -> None:
+    def step(self, offset: int, *what: Any, points: int = 0) -> None:
+        """Add a step. `points`: what it executes, besides the statements that begin with it."""
         self.code.steps.append(what)
+        self.code.begins.append(self._begins)
+        self.code.leads_to.append(self._leads_to | points)
+        self._begins = self._leads_to = 0
         self.code.lines.append(self.compiler.line(offset))
         self.code.offsets.append(offset)
 
@@ -145,11 +208,72 @@ class Part:
     def close(self) -> None:
         self.code.steps = [tuple(map(_settled, step)) for step in self.code.steps]
 
+    def _begin(self, node: Node) -> None:
+        """The next step begins this statement."""
+        self._begins |= self.inventory.point(STATEMENT, node[1])
+        self._leads_to |= self.inventory.subtree(STATEMENT, node[1])
+
+    def defaults(self, parameters: Sequence[Parameter], nodes: Sequence[Node]) -> None:
+        """Give the parameters that have no value their defaults."""
+        for parameter, (_, at, _, _, default, _) in zip(parameters, nodes, strict=True):
+            if parameter.mandatory:
+                self.step(at, "ask for", parameter.name)
+            over = self.later()
+            self.step(at, "unless given", parameter.name, over)
+            self.value(default or ("const", at, None))
+            self.step(at, "default", parameter)
+            self.here(over)
+
+    def section(self, at: int, name: str, nodes: list[Node]) -> None:
+        """A named block."""
+        inner = self.code.named[name] = self.compiler.code(nodes, self.code.body)
+        part = Part(self.compiler, inner)
+        part.statements(nodes)
+        part.close()
+        self.step(nodes[0][1] if nodes else at, "section", inner, points=inner.whole.points)
+
     # --- statements
 
     def statements(self, nodes: list[Node]) -> None:
+        traps = [node for node in nodes if node[0] == "trap"]
+        if traps:
+            self._with_traps([node for node in nodes if node[0] != "trap"], traps)
+            return
         for node in nodes:
             self.guarded(node)
+
+    def _with_traps(self, nodes: list[Node], traps: list[Node]) -> None:
+        """A trap takes the errors of all statements beside it, and the next of them runs afterwards (about_Trap)."""
+        handlers = tuple((kinds, self._handler(at, body)) for _, at, kinds, body in traps)
+        self.step(traps[0][1], "traps", self.doubt(*traps), points=self.inventory.within(traps))
+        for node in nodes:
+            caught, end = self.later(), self.later()
+            self.step(node[1], "open", "try", caught, None)
+            self.guarded(node)
+            self.step(node[1], "close")
+            self.step(node[1], "jump", end)
+            self.here(caught)
+            self.step(node[1], "trap", handlers)
+            self.here(end)
+
+    def _handler(self, at: int, body: list[Node]) -> Code:
+        """The body of a trap: at its end the error is shown, `continue` hides it, and `break` throws it again."""
+        code = self.compiler.code(body, self.code.body)
+        part = Part(self.compiler, code)
+        hidden, thrown, end = part.later(), part.later(), part.later()
+        part.step(at, "open", "loop", thrown, (None, hidden, part.doubt(*body)))
+        part.statements(body)
+        part.step(at, "trapped")
+        part.here(hidden)
+        part.step(at, "leave loop")
+        part.step(at, "jump", end)
+        part.here(thrown)
+        part.step(at, "leave loop")
+        part.step(at, "push", None)
+        part.step(at, "throw", True)
+        part.here(end)
+        part.close()
+        return code
 
     def guarded(self, node: Node) -> None:
         """A statement; an error in it is told, and the next one runs."""
@@ -163,6 +287,7 @@ class Part:
         self.here(after)
 
     def statement(self, node: Node) -> None:
+        self._begin(node)
         reads = getattr(self, f"_{node[0]}", None)
         if node[0] in _STATEMENTS and reads is not None:
             reads(*node[1:])
@@ -177,6 +302,9 @@ class Part:
     def _nothing(self, at: int) -> None:
         pass
 
+    def _unsupported(self, at: int, what: str, body: list[Node]) -> None:
+        self.step(at, "unsupported", what, self.doubt(*body))
+
     def _pipeline(self, at: int, elements: list[Node]) -> None:
         starts = elements[0][0] != "command"
         if starts:
@@ -184,7 +312,8 @@ class Part:
         commands = elements[1:] if starts else elements
         for command in commands:
             self._call(command)
-        self.step(at, "run", len(commands), starts)
+        points = sum(self.inventory.point(COMMAND, command[1]) for command in commands)
+        self.step(at, "run", len(commands), starts, points=points)
 
     def _background(self, at: int, elements: list[Node]) -> None:
         """What ends in `&` runs here at once: nobody waits for it, and nothing here takes its time."""
@@ -295,7 +424,7 @@ class Part:
             doubt = Doubt(self.compiler, (*body, *later, *(other or [])), len(body))
             self.step(condition[1], "unless", over, end, doubt)
             self.statements(body)
-            self.step(at, "jump", end)
+            self.step(at, "jump", end, f"the condition on {self.compiler.location(condition[1])} is true")
             self.here(over)
         self.statements(other or [])
         self.here(end)
@@ -313,7 +442,7 @@ class Part:
         self.here(again)
         for each in condition:
             self._result(each)
-            self.step(each[1], "unless", end, end, self.doubt(*body, *then))
+            self.step(each[1], "while", end, self.doubt(*body, *then))
         self.statements(body)
         self.here(go_on)
         for each in then:
@@ -389,8 +518,8 @@ class Part:
         self.here(after)
 
     def _function(self, at: int, name: str, script: Node) -> None:
-        self.compiler.functions.add(name.rpartition(":")[2].lower())
-        self.step(at, "function", name, self.compiler.script(script))
+        self.compiler.functions[plain_name(name)] = name
+        self.step(at, "function", name, self.compiler.body(script))
 
     def _try(self, at: int, body: list[Node], catches: list[Any], final: list[Node] | None) -> None:
         after, caught, end = self.later(), self.later(), self.later()
@@ -401,14 +530,14 @@ class Part:
         self.statements(body)
         if catches:
             self.step(at, "close")
-            self.step(at, "jump", end)
+            self.step(at, "jump", end, f"the try block on {self.compiler.location(at)} has no error to catch")
             self.here(caught)
             for kinds, handler in catches:
                 other = self.later()
                 self.step(at, "catch", kinds, other)
                 self.statements(handler)
                 self.step(at, "close")
-                self.step(at, "jump", end)
+                self.step(at, "jump", end, "an earlier catch block takes the error")
                 self.here(other)
             self.step(at, "throw again")
         self.here(end)
@@ -420,7 +549,8 @@ class Part:
             self.step(at, "go on leaving")
 
     def _trap(self, at: int, kinds: tuple[str, ...], body: list[Node]) -> None:
-        raise SyntaxProblem("'trap' is not followed here; 'try { ... } catch { ... }' is", at)
+        """A trap that is in no list of statements, as in `$x = trap { }`."""
+        self._unsupported(at, "trap", body)
 
     def _break(self, at: int, label: str | None) -> None:
         self.step(at, "break", label)
@@ -485,7 +615,8 @@ class Part:
                 self.value(parts[1])
                 for each in parts[2]:
                     self.value(each)
-                self.step(at, "method", len(parts[2]), parts[3], self._written(node))
+                points = self.inventory.point(METHOD, at)
+                self.step(at, "method", len(parts[2]), parts[3], self._written(node), points=points)
             case "index":
                 self.value(parts[0])
                 self.value(parts[1])
@@ -495,6 +626,7 @@ class Part:
             case "assign":
                 self._assigned(at, *parts)
             case "many" if [each[0] for each in parts[0]] == ["array"]:
+                self._begin(parts[0][0])
                 self.value(parts[0][0])
             case "sub" | "many":
                 self.step(at, "collect")
@@ -506,7 +638,8 @@ class Part:
                     self._result(entry)
                 self.step(at, "table", len(parts[0]))
             case "block":
-                self.step(at, "block", self.compiler.script(parts[0]), parts[1])
+                points = self.inventory.subtree(BODY, parts[0][1])
+                self.step(at, "block", self.compiler.body(parts[0]), parts[1], points=points)
             case "ternary" | "coalesce":
                 self._choice(kind, at, parts)
             case _:
@@ -564,7 +697,7 @@ class Part:
         else:
             self.step(at, "choose", other, end)
             self.value(parts[1])
-            self.step(at, "jump", end)
+            self.step(at, "jump", end, f"the condition on {self.compiler.location(at)} is true")
             self.here(other)
             self.value(parts[2])
         self.here(end)
@@ -596,6 +729,7 @@ _STATEMENTS = frozenset(
         "function",
         "try",
         "trap",
+        "unsupported",
         "break",
         "continue",
         "return",

@@ -13,6 +13,7 @@ from failsim.shells.powershell import clusters, members, methods, operators, pro
 from failsim.shells.powershell.automatic import is_the_shells
 from failsim.shells.powershell.compiling import Code
 from failsim.shells.powershell.frames import Run, Then
+from failsim.shells.powershell.inventory import METHOD
 from failsim.shells.powershell.operators import TooMuch
 from failsim.shells.powershell.parameters import converted
 from failsim.shells.powershell.state import Shell
@@ -28,6 +29,7 @@ from failsim.shells.powershell.values import (
     Unclear,
     Unknown,
 )
+from failsim.shells.reasons import prefixed
 
 
 def _push(_: Shell, frame: Run, value: Any) -> None:
@@ -79,6 +81,8 @@ def _set_member(shell: Shell, frame: Run) -> None:
         clusters.set_property(
             shell, of, name, value, f"({of.kind.rpartition('.')[2]} {values.text_of(of)}).{name} = {value}"
         )
+    elif isinstance(of, Thing) and of.kind.startswith(clusters.SPACE) and name.lower() != "description":
+        shell.pass_over(shell.line(), f"({values.text_of(of)}).{name} = ...", f"the property {name} is not modelled")
 
 
 def _set_index(_: Shell, frame: Run) -> None:
@@ -181,7 +185,9 @@ def _short(shell: Shell, frame: Run, holds: bool, end: int) -> None:
     """The left side of `-and` or `-or`; it stays where it does not decide."""
     frame.values[-1] = decided(shell, frame.values[-1])
     if frame.values[-1] is holds:
-        frame.at = end
+        shell.skip(frame, end, f"the left side of the condition on {shell.location()} decides it")
+    elif type(frame.values[-1]) is Unknown:
+        shell.miss(frame, end, prefixed("whether it runs", frame.values[-1].why))
 
 
 def _both(shell: Shell, frame: Run, holds: bool) -> None:
@@ -195,15 +201,19 @@ def _choose(shell: Shell, frame: Run, other: int, end: int) -> None:
     """`CONDITION ? YES : NO`."""
     holds = decided(shell, frame.values.pop())
     if type(holds) is Unknown:
+        shell.miss(frame, end, prefixed("whether it runs", holds.why))
         frame.values.append(holds)
         frame.at = end
     elif not holds:
-        frame.at = other
+        shell.skip(frame, other, f"the condition on {shell.location()} is false")
 
 
-def _unless_null(_: Shell, frame: Run, to: int) -> None:
-    if plain(frame.values[-1]) is not None:
-        frame.at = to
+def _unless_null(shell: Shell, frame: Run, to: int) -> None:
+    value = plain(frame.values[-1])
+    if type(value) is Unknown:
+        shell.miss(frame, to, prefixed("whether it runs", value.why))
+    if value is not None:
+        shell.skip(frame, to, "the value before '??' is not null")
 
 
 def _member(shell: Shell, frame: Run, static: bool) -> None:
@@ -230,12 +240,20 @@ def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> No
     given = [plain(each) for each in frame.values[len(frame.values) - count :]]
     del frame.values[len(frame.values) - count :]
     name, of = values.text_of(frame.values.pop()), plain(frame.values.pop())
-    depth = len(frame.values)
+    depth, source = len(frame.values), frame.code.whole.source
+    evidence, point = shell.evidence_of(source), source.inventory.point(METHOD, frame.code.offsets[frame.at - 1])
     try:
         methods.method(shell, frame, of, name, given, static, text)
     except Unclear as unclear:
         frame.values[depth:] = [unclear.value]
+        evidence.hand_over(point)
         raise
+    except Trouble as trouble:
+        evidence.miss(point, f"it fails: {trouble.text}")
+        raise
+    evidence.execute(point)
+    for block in (each for each in given if isinstance(each, Block) and of == []):
+        shell.evidence_of(block.code.whole.source).miss(block.code.whole.points, "its collection is empty")
 
 
 def _index(shell: Shell, frame: Run) -> None:

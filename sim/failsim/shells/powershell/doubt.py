@@ -8,61 +8,28 @@ Assumed:  what only looks does not fail.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Sequence
 from itertools import pairwise
 from typing import Any
 
+from failsim.history.account import Location
 from failsim.scenario.cmdlets import ALIASES
-from failsim.shells.powershell import calls, programs, provider
-from failsim.shells.powershell.cmdlets import CMDLETS, QUIET
+from failsim.shells.powershell import calls, changes, tracking, values
+from failsim.shells.powershell.cmdlets import QUIET
 from failsim.shells.powershell.compiling import Code, Compiler, Doubt
 from failsim.shells.powershell.frames import Run, Scope, Stage
 from failsim.shells.powershell.paths import key_of
 from failsim.shells.powershell.scanning import Node
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Block, Unknown, text_of
+from failsim.shells.reasons import prefixed, stopped
 
 _TO_THE_SHELL = frozenset(
     ["Credential", "ErrorAction", "WarningAction", "ErrorVariable", "Verbose", "Debug", "Encoding", "Description"]
 )
 """Parameters that may hold anything: what a command does is the same."""
 
-_ALTERS = ("Invoke-Command", "Start-DscConfiguration", "Start-Process", "Restart-Computer", "Stop-Computer")
 _SILENT = (*QUIET, "Write-Host", "Write-Error", "Start-Sleep", "Set-Location", "Set-Variable", "Set-ItemProperty")
-
-
-# --- whether a command changes anything ---------------------------------------------------------------------
-
-
-def alters(shell: Shell, name: str, words: Sequence[Any]) -> bool:
-    """Whether a command may change a registry, a service or the cluster. `words`: its arguments; Unknown: any."""
-    known = CMDLETS.get(ALIASES.get(name.lower(), name).lower().rpartition("\\")[2])
-    if known is None:
-        return programs.alters(shell, [name, *words])
-    verb, _, noun = known.name.partition("-")
-    if verb in ("Get", "Test"):
-        return False
-    if known.name == "New-Item" and any(isinstance(word, str) and word.lower() in _OF_DISKS for word in words):
-        return False
-    if known.name in provider.TAKE:
-        return any(_may_be_key(shell, word) for word in words)
-    if noun == "Service":
-        services = [service.lower() for service in shell.surroundings.names.services]
-        return any(type(word) is Unknown or text_of(word).lower() in services for word in words)
-    return "Cluster" in noun or known.name in _ALTERS
-
-
-_OF_DISKS = ("directory", "file")
-"""What `New-Item` makes of it is no key."""
-
-
-def _may_be_key(shell: Shell, word: Any) -> bool:
-    """Whether this could name a key."""
-    if type(word) is Unknown:
-        head = word.begins.partition("\\")[0].lower()
-        return ":" not in head or head.startswith(("hklm:", "registry:", "microsoft."))
-    return isinstance(word, str) and key_of(shell, word) is not None
 
 
 # --- what statements would do -------------------------------------------------------------------------------
@@ -80,9 +47,10 @@ class Survey:
         self.about = about
         self.scope = scope
         self.seen = seen
-        self.changes: dict[tuple[int, str], None] = {}
+        self.changes: dict[tuple[int, str], Location] = {}
         self.jumps: dict[str, tuple[int, str]] = {}
         self.sets: set[str] = set()
+        self.parameters = {"_", "psitem", "args", "input"} if seen else set()
         self.hands = False
         self._loops = 0
 
@@ -92,11 +60,12 @@ class Survey:
             self._walk(node, hands=True)
         return self
 
-    def _place(self, node: Node, end: int | None = None) -> tuple[int, str]:
+    def _place(self, node: Node) -> tuple[int, str]:
         """The line of a node, and how it is written there."""
-        text = self.source.text[node[1] : end]
-        statement = text if end is not None else _STATEMENT.match(text)
-        return self.source.line(node[1]), (statement[0] if isinstance(statement, re.Match) else text).strip()
+        return self.source.line(node[1]), changes.written(self.source, node)
+
+    def _change(self, node: Node) -> None:
+        self.changes.setdefault(self._place(node), self.source.location(node[1]))
 
     def _each(self, nodes: Iterable[Any] | None, *, hands: bool) -> None:
         for node in nodes or ():
@@ -112,14 +81,16 @@ class Survey:
             case "function":
                 body = parts[1][4], *parts[1][3].values()
                 if any(Survey(self.shell, self.scope).of(Doubt(self.source, nodes)).changes for nodes in body):
-                    self.changes.setdefault(self._place(node))
+                    self._change(node)
             case "nothing" | "const" | "number":
                 self.hands = self.hands or (hands and kind in ("const", "number"))
             case "pipeline" | "background":
-                self._each(parts[0][:-1], hands=False)
-                self._walk(parts[0][-1], hands=hands)
-            case "command":
-                self._command(node, hands=hands)
+                for place, element in enumerate(parts[0]):
+                    last = place == len(parts[0]) - 1
+                    if element[0] == "command":
+                        self._command(element, hands=hands and last, piped=place > 0)
+                    else:
+                        self._walk(element, hands=hands and last)
             case "assign" | "change":
                 self._target(parts[0])
                 self._each(parts[1:], hands=False)
@@ -150,6 +121,7 @@ class Survey:
                 self._call(node)
                 self.hands = self.hands or hands
             case "block":
+                self.parameters |= {"_", "psitem", "args", *(parameter[2].lower() for parameter in parts[0][2])}
                 self._each(parts[0][4], hands=hands)
                 self._each(parts[0][3].values(), hands=hands)
             case _:
@@ -171,8 +143,8 @@ class Survey:
     def _target(self, node: Any) -> None:
         """What is assigned to: a variable, or what belongs to one."""
         while isinstance(node, tuple) and node[0] in ("member", "index", "cast", "paren", "call"):
-            if node[0] == "member" and node[3][0] == "const" and node[3][2].lower() in _SETTABLE:
-                self.changes.setdefault(self._place(node))
+            if node[0] == "member" and node[3][0] == "const" and node[3][2].lower() in changes.SETTABLE:
+                self._change(node)
             node = node[3] if node[0] == "cast" else node[2]
         if isinstance(node, tuple) and node[0] == "var":
             self.sets.add(node[2].lower())
@@ -185,17 +157,14 @@ class Survey:
         called = name[2].lower() if name[0] == "const" and isinstance(name[2], str) else ""
         if called in calls.MUTATING:
             self._target(of)
-        elif called not in calls.PURE:
-            first = of
-            while first[0] in ("call", "member", "index"):
-                first = first[2]
-            self.changes.setdefault((self.source.line(node[1]), self._place(first)[1]))
+        elif changes.method_may_change(node):
+            self._change(node)
         self._each((of, *given), hands=False)
 
-    def _command(self, node: Node, *, hands: bool) -> None:
-        _, _, _, name, given, end = node
-        words = [self._value(part) for _, _, *what in given for part in what if isinstance(part, tuple)]
-        called = self._value(name)
+    def _command(self, node: Node, *, hands: bool, piped: bool) -> None:
+        _, _, _, name, given, _ = node
+        parts = [part for _, _, *what in given for part in what if isinstance(part, tuple)]
+        called = changes.value_of(name, self._variable)
         own = None if type(called) is Unknown else self.scope.function(text_of(called).lower())
         if own is not None:
             self._function(own, hands=hands)
@@ -203,12 +172,11 @@ class Survey:
             self._walk(name, hands=hands)
         else:
             known = "" if type(called) is Unknown else text_of(called)
-            inner = any(isinstance(part, tuple) and part[0] == "block" for _, _, *what in given for part in what)
-            changes = alters(self.shell, known, words) and not (inner and known.lower() in _RUNS_BLOCKS)
-            if not known or (changes and not self._is_about(words)):
-                self.changes.setdefault(self._place(node, end))
+            words = [changes.value_of(part, self._variable) for part in parts]
+            if changes.node_may_change(self.shell, node, self._variable, piped=piped) and not self._is_about(words):
+                self._change(node)
             self.hands = self.hands or (hands and ALIASES.get(known.lower(), known) not in _SILENT)
-        self._each((part for _, _, *what in given for part in what), hands=hands)
+        self._each(parts, hands=hands)
 
     def _is_about(self, words: list[Any]) -> bool:
         """Whether a command only makes the key that is asked about, or sets values in it."""
@@ -220,34 +188,19 @@ class Survey:
     def _function(self, code: Code, *, hands: bool) -> None:
         if code.number in self.seen:
             return
-        inner = Survey(self.shell, self.scope, self.seen | {code.number}).of(code.whole)
+        inner = Survey(self.shell, self.scope, self.seen | {code.number})
+        inner.parameters |= {*self.parameters, *self.sets, *(each.name.lower() for each in code.parameters)}
+        inner.of(code.whole)
         self.changes.update(inner.changes)
         self.sets |= {name for name in inner.sets if name.startswith(("script:", "global:"))}
         self.hands = self.hands or (hands and inner.hands)
         if "script" in inner.jumps:
             self.jumps.setdefault("script", inner.jumps["script"])
 
-    def _value(self, node: Node) -> Any:
-        """An argument, as far as that is known without running anything."""
-        match node:
-            case ("const", _, value):
-                return value
-            case ("number", *_):
-                return 0
-            case ("var", _, name) if name.lower() not in self.sets:
-                found = self.shell.variable(name, self.scope)
-                return "" if found is None else found if isinstance(found, str | Unknown) else text_of_any(found)
-            case ("text", _, parts):
-                begins = ""
-                for part in parts:
-                    value = part if isinstance(part, str) else self._value(part)
-                    if type(value) is Unknown:
-                        return Unknown(value.why, begins + value.begins)
-                    begins += text_of(value)
-                return begins
-            case ("block", *_):
-                return ""
-        return Unknown("")
+    def _variable(self, name: str) -> Any:
+        """The value that a variable would have there, as far as that is known without running anything."""
+        changed = name.lower() in self.sets or name.lower() in self.parameters
+        return changes.ANYTHING if changed else self.shell.variable(name, self.scope)
 
 
 def text_of_any(value: Any) -> Any:
@@ -263,20 +216,20 @@ def held_in(value: Any) -> Unknown | None:
     return next((each for each in value if type(each) is Unknown), None) if isinstance(value, list) else None
 
 
-_STATEMENT = re.compile(r"(?:'[^'\n]*'|\"[^\"\n]*\"|\([^()\n]*\)|\{[^{}\n]*\}|[^;}\n])*")
-"""A statement up to its end, as far as that matters to show it."""
-_RUNS_BLOCKS = ("invoke-command", "icm")
-_SETTABLE = frozenset(["nodeweight", "dynamicquorum", "persistentstate", "restartaction", "separatemonitor"])
-
-
 # --- what is not run ----------------------------------------------------------------------------------------
 
 
 def leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, after: int | None) -> None:
     """Do not run these statements, and go on at `after`."""
     if after is not None:
-        frame.at = after
+        _hand_over(shell, frame, after)
     _leave_out(shell, frame, unknown, doubt, frame.outs[-1])
+
+
+def _hand_over(shell: Shell, frame: Run, to: int) -> None:
+    """Jump over steps whose changes have been surveyed."""
+    shell.evidence_of(frame.code.whole.source).hand_over(frame.points_before(to))
+    frame.at = to
 
 
 def only_makes(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt) -> bool:
@@ -295,19 +248,23 @@ def only_makes(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt) -> bool
     return not (taken.changes or left.changes or taken.jumps or left.jumps or sets - {"null", unknown.about})
 
 
-def _leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, out: Any) -> None:
+def _leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, out: Any, own: Code | None = None) -> None:
+    """`own`: the function or script block whose statements these are; its parameters may hold anything."""
     unknown = Unknown(unknown.why)
-    found = Survey(shell, frame.scope).of(doubt)
-    changes = dict(found.changes)
+    found = Survey(shell, frame.scope, frozenset() if own is None else frozenset({own.number}))
+    found.parameters |= {each.name.lower() for each in own.parameters} if own is not None else set()
+    found.of(doubt)
+    shell.evidence_of(doubt.source).hand_over(doubt.points)
+    places: dict[tuple[int, str], Location | None] = dict(found.changes)
     for jump, place in found.jumps.items():
         if not _jump(shell, frame, unknown, jump):
-            changes.setdefault(place)
+            places.setdefault(place)
     for name in sorted(found.sets):
         frame.scope.variables[name.rpartition(":")[2]] = unknown
     if found.hands:
         shell.write([unknown], out)
-    for line, text in sorted(changes, reverse=True):
-        shell.pass_over(line, text, f"whether it runs {unknown.why}")
+    for line, text in sorted(places, reverse=True):
+        shell.pass_over(line, text, prefixed("whether it runs", unknown.why), places[line, text])
 
 
 def _jump(shell: Shell, frame: Run, unknown: Unknown, what: str) -> bool:
@@ -321,14 +278,14 @@ def _jump(shell: Shell, frame: Run, unknown: Unknown, what: str) -> bool:
         if found.changes or set(found.jumps) - {"loop"}:
             return False
         del frame.open[place + 1 :]
-        frame.at = target
+        _hand_over(shell, frame, target)
         del frame.values[depth:]
         del frame.outs[outs:]
     elif what == "function" and frame.scope is not shell.root and len(frame.outs) == 1:
         found = Survey(shell, frame.scope).of(frame.code.whole)
         if found.changes or "script" in found.jumps:
             return False
-        frame.at = len(frame.code.steps)
+        _hand_over(shell, frame, len(frame.code.steps))
         frame.open = [each for each in frame.open if each[0] in ("under", "remote")]
         found.hands = True
     else:
@@ -343,7 +300,8 @@ def _jump(shell: Shell, frame: Run, unknown: Unknown, what: str) -> bool:
 def end_here(shell: Shell, why: str) -> None:
     """Run nothing more of the script, and say what would come first."""
     left = next_change(shell, shell.line())
-    shell.frames.clear()
+    shell.prove()  # the command that shuts the node down
+    shell.abandon_all(why)
     if left is not None:
         shell.pass_over(*left, why)
 
@@ -356,16 +314,21 @@ def next_change(shell: Shell, line: int) -> tuple[int, str] | None:
 
 def behind(shell: Shell, frame: Run) -> tuple[int, str] | None:
     """The first change among the statements that a code has not come to."""
+    return min(_later(shell, frame), default=None)
+
+
+def _later(shell: Shell, frame: Run) -> dict[tuple[int, str], Location]:
     source, offset = frame.code.whole.source, frame.code.offsets[frame.at - 1]
     later = [node for node in frame.code.whole.nodes if node[1] > offset]
-    return min(Survey(shell, frame.scope).of(Doubt(source, later)).changes, default=None)
+    return Survey(shell, frame.scope).of(Doubt(source, later)).changes
 
 
 def leave_behind(shell: Shell, frame: Run, why: str = "") -> None:
     """Say what a script that another one has called would have changed, had it not ended before, and not well."""
     left = behind(shell, frame)
     if left is not None:
-        shell.pass_over(*left, why or f"the script in which it stands ends before, with status {shell.status}")
+        why = why or f"the script in which it stands ends before, with status {shell.status}"
+        shell.pass_over(*left, stopped(why), _later(shell, frame)[left])
 
 
 # --- commands -----------------------------------------------------------------------------------------------
@@ -375,41 +338,58 @@ def held(stage: Stage, item: Any) -> Unknown | None:
     """What a command is given that is not known, and that matters to it."""
     if type(item) is Unknown:
         return item
-    values = (value for name, value in stage.given.items() if name.lstrip("*") not in _TO_THE_SHELL)
-    return next((found for value in values if (found := held_in(value)) is not None), None)
+    given = (value for name, value in stage.given.items() if name.lstrip("*") not in _TO_THE_SHELL)
+    return next((found for value in given if (found := held_in(value)) is not None), None)
 
 
 def depends(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
     """A command does not run, since what it would do is not known: nor is what it would hand on."""
     unknown = Unknown(unknown.why)
-    if stage.does == "ForEach-Object" and type(item) is Unknown:
-        blocks = [value for value in stage.given.values() if isinstance(value, Block)]
-        if blocks:
-            _leave_out(shell, shell.run_frame(), unknown, blocks[0].code.whole, stage.out)
-            return
-        name = text_of_any(stage.given.get("Process"))
-        if type(name) is not Unknown and name.lower().startswith(calls.ACTS):
-            shell.pass_over(stage.call.line, stage.call.text, f"what it does {unknown.why}")
-    elif stage.does == "function":
+    why = prefixed("what it does", unknown.why)
+    blocks = [value.code for value in stage.given.values() if isinstance(value, Block)]
+    if stage.does == "function":
         assert stage.where is not None
-        _leave_out(shell, shell.run_frame(), unknown, stage.where.whole, stage.out)
+        shell.evidence[stage.call.source].hand_over(stage.call.point)
+        stage.waiting = ()
+        _leave_out(shell, shell.run_frame(), unknown, stage.where.whole, stage.out, stage.where)
         return
+    if stage.does == "ForEach-Object" and type(item) is Unknown:
+        process = stage.given.get("Process")
+        if isinstance(process, Block):
+            stage.waiting = tuple(code for code in stage.waiting if code is not process.code)
+            _leave_out(shell, shell.run_frame(), unknown, process.code.whole, stage.out, process.code)
+            return
+        name = text_of_any(process)
+        if type(name) is Unknown or name.lower().startswith(calls.ACTS):
+            shell.pass_over(stage.call.line, stage.call.text, why)
+    elif _may_change(shell, stage, item, blocks):
+        shell.pass_over(stage.call.line, stage.call.text, why)
     else:
-        given = [value for name, value in stage.given.items() if not name.startswith("*")]
-        if alters(shell, stage.does, [item if item is not NOTHING else "", *given]):
-            shell.pass_over(stage.call.line, stage.call.text, f"what it does {unknown.why}")
+        stage.harmless = True
+    tracking.miss_blocks(shell, stage, stage.waiting, prefixed("whether it runs", unknown.why))
     if stage.does not in _SILENT:
         shell.write([unknown], stage.out)
+
+
+def _may_change(shell: Shell, stage: Stage, item: Any, blocks: Sequence[Code]) -> bool:
+    """Whether a cmdlet with an unknown argument could change something."""
+    if stage.does in changes.RUNS_BLOCKS and blocks:
+        return any(code.whole.points & shell.evidence_of(code.whole.source).suspects for code in blocks)
+    given = [
+        (name, one) for name, value in stage.given.items() if not name.startswith("*") for one in values.each(value)
+    ]
+    piped = [] if item is NOTHING else [("", item)]
+    return changes.command_may_change(shell, stage.does, [*piped, *given], piped=False)
 
 
 def method(shell: Shell, unknown: Unknown, name: str, given: Sequence[Any], text: str) -> Any:
     """A method of what is not known, or one that is given such a thing."""
     unknown = Unknown(unknown.why)
-    for value in given:
-        if isinstance(value, Block):
-            _leave_out(shell, shell.run_frame(), unknown, value.code.whole, None)
-    if name.lower() not in calls.PURE and name.lower() != "foreach":
-        shell.pass_over(shell.line(), text, f"what it does {unknown.why}")
+    blocks = [value for value in given if isinstance(value, Block)]
+    for block in blocks:
+        _leave_out(shell, shell.run_frame(), unknown, block.code.whole, None, block.code)
+    if not (blocks and name.lower() == "foreach") and not changes.is_harmless_method("", name.lower()):
+        shell.pass_over(shell.line(), text, prefixed("what it does", unknown.why))
     return unknown
 
 

@@ -8,6 +8,7 @@ Sources:  about_Scripts (the call operator, dot sourcing), the pages of the cmdl
 from __future__ import annotations
 
 from collections.abc import Callable
+from pathlib import PureWindowsPath
 from typing import Any
 
 from failsim.shells.powershell import files, jobs, remote
@@ -19,6 +20,7 @@ from failsim.shells.powershell.programs import pass_over
 from failsim.shells.powershell.reading import read
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Block, Trouble, Unknown, each, text_of
+from failsim.shells.reasons import Reason
 from failsim.shells.surroundings import SyntaxProblem
 from failsim.shells.windows import BITS_32
 
@@ -52,7 +54,9 @@ def script(shell: Shell, name: str, line: int, *ends: str) -> Block | None:
         if not isinstance(text, str):
             continue
         try:
-            return Block(Compiler(text, inside=line, called=True).script(read(text)), text)
+            return Block(
+                Compiler(text, inside=line, called=True, file=PureWindowsPath(path).name).script(read(text)), text
+            )
         except SyntaxProblem as problem:
             where = text.count("\n", 0, problem.offset) + 1
             pass_over(shell, path, f"line {where} of it is not understood: {problem.problem}", line)
@@ -61,11 +65,24 @@ def script(shell: Shell, name: str, line: int, *ends: str) -> Block | None:
 
 
 def _import(shell: Shell, stage: Stage, item: Any) -> None:
-    """A module that lies beside the script is run, and leaves its functions; what others have is not known."""
+    """A module that lies beside the script is run, and leaves its functions; what others have is not known.
+
+    Assumed: loading an installed module changes nothing.
+    """
     for name in reversed(each(stage.given.get("Name") if item is NOTHING else item)):
         found = script(shell, text_of(name), stage.call.line, ".psm1", ".ps1")
         if found is not None:
             shell.call(found.code, shell.root, None)
+        elif is_module_path(name):
+            why = Reason(f"the module {text_of(name)} is not beside the script", "put the file beside the script")
+            pass_over(shell, stage.call.text, why, stage.call.line)
+        else:
+            stage.harmless = True
+
+
+def is_module_path(name: Any) -> bool:
+    """Whether the name of a module may be that of a script, whose code runs when it is imported."""
+    return type(name) is Unknown or text_of(name).lower().endswith((".psm1", ".ps1"))
 
 
 def block(text: str, line: int) -> Block:

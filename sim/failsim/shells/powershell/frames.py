@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import functools
+import operator
 from collections.abc import Callable
 from typing import Any
 
+from failsim.history.account import Location
 from failsim.shells.powershell.compiling import Code, Doubt
 from failsim.shells.powershell.values import Block, Date, Nothing, Span, Table
 from failsim.shells.windows import FOLDER
@@ -43,9 +45,12 @@ class Scope:
 
 
 class Invocation:
-    """A command with its arguments, before it is known what it is. `line`: where it stands; `text`: how."""
+    """A command with its arguments, before it is known what it is. `line`: where it stands; `text`: how.
 
-    __slots__ = ("arguments", "line", "name", "operator", "text")
+    `source` identifies its text, and `point` is its entry in the inventory of that text.
+    """
+
+    __slots__ = ("arguments", "line", "location", "name", "operator", "point", "source", "text")
 
     def __init__(self, name: Any, operator: str, arguments: list[Any], text: str, line: int) -> None:
         self.name = name
@@ -53,6 +58,8 @@ class Invocation:
         self.arguments = arguments
         self.text = text
         self.line = line
+        self.location = Location(line)
+        self.source = self.point = 0
 
 
 class Stage:
@@ -61,9 +68,15 @@ class Stage:
     `out`: where its output goes: a list, the next stage, or None: the screen. `kept`: what it remembers from one object
     to the next. `full`: it takes no more. `errors`: what its `-ErrorVariable` holds. `harmless`: the cmdlet has
     found that it changes nothing that matters for the current object, such as a file instead of a key.
+
+    For the account (see `tracking`): `took`: it has had an object, or has run by itself. `proved`: it was modelled for
+    the current object. `failed`: the error that it met instead. `waiting`: the codes that it has not run yet.
     """
 
-    __slots__ = ("action", "call", "does", "errors", "full", "given", "harmless", "kept", "out", "scope", "where")
+    __slots__ = (
+        *("action", "call", "does", "errors", "failed", "full", "given", "harmless", "kept", "out", "proved", "scope"),
+        *("took", "waiting", "where"),
+    )
 
     def __init__(self, call: Any, out: Any) -> None:
         self.call = call  # an Invocation; None where a method was called
@@ -72,7 +85,9 @@ class Stage:
         self.given: dict[str, Any] = {}
         self.kept: list[Any] = []
         self.full = False
-        self.harmless = False
+        self.harmless = self.took = self.proved = False
+        self.failed = ""
+        self.waiting: tuple[Code, ...] = ()
         self.errors: list[Any] | None = None
         self.action = ""
         self.scope: Scope | None = None
@@ -113,6 +128,10 @@ class Run:
         self.scope = scope
         self.node = node
         self.process = process
+
+    def points_before(self, to: int) -> int:
+        """The points of the inventory that a jump to this step leaves out."""
+        return functools.reduce(operator.or_, self.code.leads_to[self.at : to], 0)
 
 
 class Pipe:

@@ -7,12 +7,15 @@ from __future__ import annotations
 
 from typing import Any
 
+from failsim.shells.powershell import parameter_sets
 from failsim.shells.powershell.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, defaults
+from failsim.shells.powershell.compiling import Code, Parameter
 from failsim.shells.powershell.frames import Scope, Stage
 from failsim.shells.powershell.parameters import Typed, bind_parameters, fitting, refused
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.validating import validate
 from failsim.shells.powershell.values import (
+    CMDLET,
     NOTHING,
     Array,
     Dashed,
@@ -26,29 +29,17 @@ from failsim.shells.powershell.values import (
 
 def begin(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
     """Give it its arguments, and run its `begin`. Raises Trouble."""
-    stage.does, stage.where = "function", code
+    stage.does, stage.where, stage.waiting = "function", code, (code,)
     outer = shell.run_frame().scope
     same = stage.call.operator == "."
     scope = stage.scope = outer if same else Scope(outer)
-    loose, named = _given_to(shell, stage, code)
-    bound = []
+    bound: list[Parameter] = []
     if not same or code.parameters:
-        bound = bind_parameters(scope, code, loose, named)
-        scope.variables |= {_PREFERENCES[name]: value for name, value in _common(named) if name in _PREFERENCES}
-        if truth(named.get("Verbose")):
-            scope.variables["verbosepreference"] = "Continue"
-        mandatory = [
-            parameter.name
-            for parameter in code.parameters
-            if parameter.mandatory
-            and parameter.name.lower() not in scope.variables
-            and not (piped and (parameter.piped or parameter.piped_by_name))
-        ]
-        if mandatory:
-            text = f"Cannot process command because of one or more missing mandatory parameters: {' '.join(mandatory)}."
+        bound, missing = bind(shell, stage, code, scope, piped=piped)
+        if missing:
+            names = " ".join(parameter.name for parameter in missing)
+            text = f"Cannot process command because of one or more missing mandatory parameters: {names}."
             raise Trouble("MissingMandatoryParameter", text, BINDING)
-        scope.variables["psboundparameters"] = Table((each.name, scope.variables[each.name.lower()]) for each in bound)
-        scope.variables["psboundparameters"].items |= Table(_common(named)).items
     if (
         piped
         and code.bound
@@ -57,13 +48,36 @@ def begin(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
         raise refused("the function has no parameter left that takes what is piped to it")
     if piped:
         stage.kept.append([])
-    if "process" in code.named or "begin" in code.named:
-        # Defaults are set by the steps before the blocks.
-        if "begin" in code.named:
-            shell.call(code.named["begin"], scope, stage.out)
-        shell.call(code, scope, stage.out)
+    if "begin" in code.named:
+        shell.call(code.named["begin"], scope, stage.out)
+    if code.defaults is not code:
+        shell.call(code.defaults, scope, stage.out)
     for parameter in bound:
         validate(shell, parameter, scope.variables[parameter.name.lower()], stage.call.line)
+
+
+def bind(
+    shell: Shell, stage: Stage, code: Code, scope: Scope, *, piped: bool
+) -> tuple[list[Parameter], list[Parameter]]:
+    """Set the parameters in a scope. Returns those that got a value, and the mandatory ones that have none.
+
+    Raises Trouble.
+    """
+    loose, named = _given_to(shell, stage, code)
+    bound = bind_parameters(scope, code, loose, named)
+    scope.variables |= {_PREFERENCES[name]: value for name, value in _common(named) if name in _PREFERENCES}
+    if truth(named.get("Verbose")):
+        scope.variables["verbosepreference"] = "Continue"
+    scope.variables["psboundparameters"] = Table((each.name, scope.variables[each.name.lower()]) for each in bound)
+    scope.variables["psboundparameters"].items |= Table(_common(named)).items
+    given = [each.name.lower() for each in bound]
+    filled = [each.name.lower() for each in code.parameters if piped and (each.piped or each.piped_by_name)]
+    selected = parameter_sets.selected_set(code, given, filled)
+    if selected is None:
+        raise refused("the given parameters do not select exactly one parameter set")
+    if code.bound:
+        scope.variables["pscmdlet"] = Thing(CMDLET, (("ParameterSetName", selected),), CMDLET)
+    return bound, parameter_sets.missing(code, selected, (*given, *filled))
 
 
 _PREFERENCES = {
@@ -144,7 +158,7 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
     if "process" in code.named:
         shell.call(code.named["process"], scope, stage.out)
     elif item is NOTHING:
-        if "end" not in code.named:
+        if not code.named:
             shell.call(code, scope, stage.out)
     elif stage.kept:
         stage.kept[0].append(item)
@@ -157,10 +171,11 @@ def finish(shell: Shell, stage: Stage) -> None:
     code, scope = stage.where, stage.scope
     assert code is not None
     assert scope is not None
+    if stage.kept and "process" not in code.named:
+        scope.variables["input"] = Array(stage.kept[0])
     if "end" in code.named:
         shell.call(code.named["end"], scope, stage.out)
-    elif stage.kept and "process" not in code.named:
-        scope.variables["input"] = Array(stage.kept[0])
+    elif stage.kept and not code.named:
         if any(parameter.piped for parameter in code.parameters) or not stage.kept[0]:
             scope.variables.setdefault("_", None)
         shell.call(code, scope, stage.out)

@@ -12,7 +12,7 @@ from failsim.shells.batch import marks
 from failsim.shells.batch.programs import run_program
 from failsim.shells.batch.running import Batch
 from failsim.shells.batch.state import Unsure
-from failsim.shells.machine import End, Enter, PassOver, Say
+from failsim.shells.machine import End, Enter, PassOver, Say, nested
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.programs import answers, failed
 from failsim.shells.powershell.state import Shell
@@ -23,7 +23,8 @@ from msgspec.structs import replace
 def start(shell: Shell, stage: Stage, text: str) -> None:
     """Start a program, which reads what came through the pipe."""
     line = stage.call.line
-    machine = Batch("", replace(shell.surroundings, node=shell.here), typed=True, line=line)
+    inputs = replace(shell.surroundings.inputs, arguments=(), call="")
+    machine = Batch("", replace(shell.surroundings, node=shell.here, inputs=inputs), typed=True, line=line)
     machine.answered = answers(shell, stage)
     machine.disks = shell.disks
     machine.texts, machine.out = ("",), "text 0"
@@ -40,8 +41,10 @@ def go_on(shell: Shell, stage: Stage, machine: Batch, begun: bool) -> None:
     asked = machine.resume(shell.answer if begun else None)
     shell.disks = machine.disks
     if isinstance(asked, End):
+        shell.prove()
         _ended(shell, stage, machine)
         return
+    asked = nested(asked, stage.call.location)
     if isinstance(asked, Enter):
         if isinstance(asked.command.request, OnNode) and machine.text is None:
             from failsim.shells.powershell import doubt  # noqa: PLC0415 - it needs all cmdlets

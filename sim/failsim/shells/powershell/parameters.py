@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from failsim.shells.powershell.compiling import Code, Parameter
 from failsim.shells.powershell.frames import Scope
+from failsim.shells.powershell.parameter_sets import belongs, possible_sets
 from failsim.shells.powershell.values import NOTHING, Array, Switch, Trouble, convert, text_of
 
 
@@ -33,10 +34,18 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str,
     """Give a function's parameters their values; answers with those that were given one. Raises Trouble."""
     bound = []
     placed = any(each.position is not None for each in code.parameters)
-    for parameter in sorted(code.parameters, key=lambda each: (each.position is None, each.position)):
+    given = set(named)
+
+    def _is_other(parameter: Parameter) -> bool:
+        """Of two parameters at one position, that of the default set is tried first."""
+        return placed and not belongs(parameter, code.default_set)
+
+    for parameter in sorted(code.parameters, key=lambda each: (each.position is None, each.position, _is_other(each))):
         name = parameter.name.lower()
         switch = parameter.kind.lower() in ("switch", "switchparameter", "system.management.automation.switchparameter")
-        if name in named or (loose and not switch and not (placed and parameter.position is None)):
+        positional = loose and not switch and not (placed and parameter.position is None)
+        if name in named or (positional and possible_sets(code, {*given, name})):
+            given.add(name)
             value = named[name] if name in named else loose.pop(0)
             kind = parameter.kind.lower().removeprefix("system.")
             if isinstance(value, Typed):

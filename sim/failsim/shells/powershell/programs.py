@@ -11,6 +11,7 @@ import re
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from failsim.scenario import side_effects
 from failsim.scenario.command import (
     CANCELLED,
     QUORUM,
@@ -26,40 +27,30 @@ from failsim.scenario.command import (
 from failsim.scenario.command_text import PROGRAMS, program, tool_of
 from failsim.scenario.words import CommandError, Word, split
 from failsim.shells import harmless
-from failsim.shells.copying import TOOLS
 from failsim.shells.machine import Enter, PassOver
 from failsim.shells.powershell import files, jobs, showing
 from failsim.shells.powershell.binding import arguments, cmdlet
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Thing, Unknown, each, text_of
+from failsim.shells.reasons import Reason, prefixed
 
 _CMDLET = re.compile(r"(?:\w+\\)?[A-Za-z]+-\w+")
 """How a cmdlet or a function is called, and hardly a program."""
-_CHANGE_NOTHING = frozenset(
-    [*harmless.PROGRAMS, *TOOLS, "timeout", "sleep", "choice", "find", "findstr", "more", "sort", "hostname", "whoami"]
-)
-
 
 _FOUND = (Nothing, QueryKey, CompareKeys, OnCluster)
 """What depends on more than a scenario lists: cmd.exe's machine knows how."""
-
-
-def _changes(words: Sequence[str]) -> bool:
-    """Whether a cmdlet that is not modelled may change something that matters here."""
-    name = words[0].lower().rpartition("\\")[2]
-    if name == "invoke-sqlcmd":
-        return re.search(r"shutdown|xp_\w*reg|xp_cmdshell|-InputFile", " ".join(words), re.IGNORECASE) is not None
-    return name.partition("-")[0] not in harmless.VERBS and name not in harmless.CMDLETS
 
 
 def begin(shell: Shell, stage: Stage, name: str, piped: bool) -> None:
     """Put the line together that the program gets. Raises Trouble for what is no program."""
     words = [name]
     unknown: Unknown | None = None
+    doubtful: dict[int, Unknown] = {}
     for kind, typed, value, written in arguments(shell, stage.call):
         if (held := next((each_one for each_one in each(value) if type(each_one) is Unknown), None)) is not None:
             unknown, value = held, held.begins
+            doubtful[len(words)] = held
         match kind:
             case "value":
                 words += [written] if written is not None else [text_of(item) for item in each(value)]
@@ -69,7 +60,8 @@ def begin(shell: Shell, stage: Stage, name: str, piped: bool) -> None:
                 words.append(f"-{typed}:{written if written is not None else text_of(value)}")
             case _:
                 words += [word.text for word in split(typed)]
-    stage.given = {"Words": words, "Unknown": unknown, "Reads": piped}
+    known = [doubtful.get(place, word) for place, word in enumerate(words)]
+    stage.given = {"Words": words, "Known": known, "Unknown": unknown, "Reads": piped}
 
 
 def take(shell: Shell, stage: Stage, item: Any) -> None:
@@ -82,17 +74,16 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
 
 def finish(shell: Shell, stage: Stage) -> None:
     """Nothing more comes through the pipe."""
-    if stage.given["Reads"]:
-        _begin(shell, stage)
+    _begin(shell, stage)
 
 
 def _begin(shell: Shell, stage: Stage) -> None:
     words, unknown = stage.given["Words"], stage.given["Unknown"]
-    if unknown is None or not alters(shell, words):
+    if unknown is None or not alters(shell, stage.given["Known"], piped=stage.given["Reads"]):
         run(shell, stage, words)
         return
     shell.status = 0
-    pass_over(shell, stage.call.text, f"what it does {unknown.why}", stage.call.line)
+    pass_over(shell, stage.call.text, prefixed("what it does", unknown.why), stage.call.line)
     shell.write([unknown], stage.out)
 
 
@@ -115,8 +106,11 @@ def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
     if command is not None and not isinstance(command.request, _FOUND):
         _enter(shell, stage, command)
     elif tool not in PROGRAMS and _CMDLET.fullmatch(given[0]):
-        if _changes(given):
-            pass_over(shell, line, f"what {given[0]} does is not followed", stage.call.line)
+        if alters(shell, stage.given.get("Known", given), piped=bool(stage.given.get("Reads"))):
+            remedy = f"if it changes no registry key, service or cluster, pass --harmless {given[0]}"
+            pass_over(shell, line, Reason(f"what {given[0]} does is not followed", remedy), stage.call.line)
+        else:
+            shell.prove()
         shell.write([found_by(given[0])], stage.out)
     else:
         from failsim.shells.powershell import inner  # noqa: PLC0415 - only where a script starts other programs
@@ -136,12 +130,13 @@ def found_by(name: str) -> Unknown:
     return Unknown(f"depends on what {name} finds, which is not known here")
 
 
-def alters(shell: Shell, words: Sequence[Any]) -> bool:
+def alters(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool:
     """Whether a program may change a registry, a service or the cluster; of a word that is Unknown, any may stand."""
     texts = [word.begins if type(word) is Unknown else text_of(word) for word in words]
     tool = tool_of(Word(texts[0], 0))
     if tool not in PROGRAMS:
-        return _changes(texts) if _CMDLET.fullmatch(texts[0]) else tool not in _CHANGE_NOTHING
+        known = [None if type(word) is Unknown else text for word, text in zip(words[1:], texts[1:], strict=True)]
+        return not side_effects.is_harmless(texts[0], known, piped=piped, declared=shell.surroundings.inputs.harmless)
     parts = [Word(text or "0", 0, bare=" " not in text) for text in texts]
     try:
         command = program(" ".join(texts), parts, shell.surroundings.names, files.readers(shell), answered=False)

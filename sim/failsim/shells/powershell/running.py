@@ -4,20 +4,27 @@ from __future__ import annotations
 
 import re
 
-from failsim.shells.machine import Answer, Ask, End, Enter, PassOver
-from failsim.shells.powershell import commands, doubt, jobs
+from failsim.history.account import Location
+from failsim.shells.machine import Answer, Ask, End, Enter, Note, PassOver
+from failsim.shells.powershell import changes, closing, commands, doubt, jobs
+from failsim.shells.powershell.compiling import Compiler
 from failsim.shells.powershell.computing import COMPUTES, compute
+from failsim.shells.powershell.evidence import Cause
 from failsim.shells.powershell.frames import Feed, Pipe, Run, Stage, Then
 from failsim.shells.powershell.operators import TooMuch
 from failsim.shells.powershell.state import Left, Over, Shell
 from failsim.shells.powershell.steps import STEPS
 from failsim.shells.powershell.values import NOTHING, Trouble, Unclear, Unknown
+from failsim.shells.reasons import prefixed, stopped
+from msgspec.structs import replace
 
 MOST_STEPS = 400_000
 """So many steps may a script take without asking for anything."""
 
 MOST_ASKS = 5_000
 """So often may it ask."""
+
+_ENDLESS = "it does not come to an end: line {} is repeated without anything that changes it"
 
 UNKNOWN = {
     "MethodNotFound": "what that method does is not followed",
@@ -45,7 +52,7 @@ _EDITS = re.compile(
     r"\b(?:(?:Set|New|Remove|Rename|Clear)-ItemProperty|sp|reg(?:\.exe)?\s+(?:add|delete|import))\s|\bSetValue\(",
     re.IGNORECASE,
 )
-"""Whatever error keeps one of these from running, the change does not happen."""
+"""Commands whose errors are events of the history, as stored runs have them. The account decides the result."""
 
 
 class Running(Shell):
@@ -53,21 +60,24 @@ class Running(Shell):
 
     __slots__ = ()
 
+    def suspects(self, source: Compiler) -> int:
+        return changes.changing_points(self, [source], lambda _: changes.ANYTHING)[0]
+
     def go_on(self, answer: Answer | None) -> Ask:
         """Run until the script asks for something."""
         self.answer, self.wanted = answer, None
         self.asks += 1
-        if self.asks > MOST_ASKS:
-            return self._end(1, f"it does not come to an end: it has typed {MOST_ASKS:,} commands")
+        if self.asks > MOST_ASKS and not self.over.accounted:
+            self._end(1, f"it does not come to an end: it has typed {MOST_ASKS:,} commands")
         steps = 0
         while self.wanted is None:
             if not self.frames:
-                return self.over
+                return self._close()
             steps += 1
-            if steps > MOST_STEPS:
-                why = f"it does not come to an end: line {self.line()} is repeated without anything that changes it"
-                return self._end(1, why)
             try:
+                if steps > MOST_STEPS:
+                    steps = 0
+                    raise Over(1, _ENDLESS.format(self.line()))
                 try:
                     self._step()
                 except Trouble as trouble:
@@ -77,21 +87,44 @@ class Running(Shell):
             except Left:
                 pass
             except (TooMuch, MemoryError, OverflowError, RecursionError):
-                return self._end(1, f"line {self.line()} makes something larger than any procedure needs")
+                self._end(1, f"line {self.line()} makes something larger than any procedure needs")
             except Over as over:
-                return self._end(*over.args)
-        return jobs.marked(self, self.wanted) if self.jobs and isinstance(self.wanted, Enter) else self.wanted
+                self._end(*over.args)
+        return self._located(self.wanted) if isinstance(self.wanted, Enter | PassOver) else self.wanted
 
-    def _end(self, status: int, why: str = "", line: int = 0, script: Run | None = None) -> Ask:
+    def _located(self, asked: Enter | PassOver) -> Ask:
+        """A command that is entered or passed over, with its location. Either accounts for the cmdlet that acts."""
+        self.prove()
+        location = asked.location or self.location()
+        if isinstance(asked, Enter):
+            asked = replace(asked, location=location)
+            return jobs.marked(self, asked) if self.jobs else asked
+        if location.main_line != asked.line:
+            location = Location(asked.line)
+        self.passed_over |= {location}
+        return replace(asked, location=location)
+
+    def _close(self) -> Ask:
+        """Hand over the account, entry by entry, and then end."""
+        if not self.over.accounted:
+            self.notes = tuple(map(Note, closing.entries(self)))
+            self.over = replace(self.over, accounted=True)
+        if not self.notes:
+            return self.over
+        note, self.notes = self.notes[0], self.notes[1:]
+        return note
+
+    def _end(self, status: int, why: str = "", line: int = 0, script: Run | None = None) -> None:
         """The script is over, perhaps in the middle (`line`): what it would have changed after that is said first."""
         line = next((self._line_of(frame) for frame in self.frames if type(frame) is Run), line)
         left = doubt.next_change(self, line) if status or why else None
         if left is None and status and script is not None:
             left = doubt.behind(self, script)  # on the same line
-        self.frames.clear()
+        self.abandon_all(why)
         self.asks = 0  # what is left to be said is asked as well
         self.over = End(status, why)
-        return self.over if left is None else PassOver(*left, f"{why or f'line {line} ends the script'}")
+        if left is not None:
+            self.frames.append(Then("nothing", [], PassOver(*left, stopped(why or f"line {line} ends the script"))))
 
     def _step(self) -> None:
         frame = self.frames[-1]
@@ -104,6 +137,8 @@ class Running(Shell):
                         self.restore(frame, *more)
                 return
             step = frame.code.steps[frame.at]
+            if begins := frame.code.begins[frame.at]:
+                self.evidence[frame.code.whole.source.identity].execute(begins)
             frame.at += 1
             if step[0] in COMPUTES:
                 compute(self, frame, step)
@@ -139,9 +174,10 @@ class Running(Shell):
 
     def _meet_unclear(self, unknown: Unknown) -> None:
         """A command is to begin, or the script to jump, by something that is not known."""
-        self.pass_over(self.line(), self._typed() or f"line {self.line()}", f"what it does {unknown.why}")
+        why = prefixed("what it does", unknown.why)
+        self.pass_over(self.line(), self._typed() or f"line {self.line()}", why)
         if type(self.frames[-1]) is Then and type(self.frames[-2]) is Pipe:
-            del self.frames[-2]
+            self.abandon(self.frames.pop(-2), Cause(why, known=False))
 
     def _feed(self, feed: Feed) -> None:
         stage = feed.to

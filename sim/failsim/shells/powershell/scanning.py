@@ -238,7 +238,7 @@ class Scanner:
 
 def unsupported(begin: int, what: str, statements: list[Node]) -> Node:
     """Valid code that is never executed. It stays in the tree so that its commands are accounted for."""
-    return "nothing", begin  # FALLBACK
+    return "unsupported", begin, what, statements
 
 
 def joined(begin: int, parts: Sequence[Any]) -> Node:

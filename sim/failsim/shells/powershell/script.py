@@ -8,6 +8,7 @@ from failsim.shells.machine import Answer, Ask, Machine, PassOver
 from failsim.shells.powershell import doubt
 from failsim.shells.powershell.compiling import Compiler
 from failsim.shells.powershell.frames import Then, compared, copied
+from failsim.shells.powershell.launching import launch
 from failsim.shells.powershell.reading import Reader, version_of
 from failsim.shells.powershell.running import Running
 from failsim.shells.powershell.state import Shell
@@ -53,7 +54,9 @@ class Script:
         if self._key is None:
             state = self._state
             counted = tuple(getattr(state, name) for name in Shell.__slots__ if name not in _NOT_COUNTED)
-            self._key = compared(counted, {}, _leaf)
+            own, *others = state.evidence.values()
+            evidence = own.key(), tuple((each.source.identity, each.key()) for each in others if each.is_open())
+            self._key = compared((counted, evidence), {}, _leaf)
         return self._key
 
     def follow(self, before: Machine) -> None:
@@ -80,8 +83,8 @@ class Script:
         return well.why if type(well) is Unknown else ""
 
 
-_NOT_COUNTED = ("surroundings", "asks", "answer", "wanted", "said", "disks")
-"""The same in all runs of a script, over when it waits, or lent to it."""
+_NOT_COUNTED = ("surroundings", "asks", "answer", "wanted", "said", "disks", "evidence", "passed_over")
+"""The same in all runs of a script, over when it waits, lent to it, or compared in a form of its own."""
 
 
 def _leaf(value: Any) -> Any:
@@ -92,6 +95,7 @@ def script(text: str, surroundings: Surroundings, *, collects: bool = False) -> 
     """A script before its first command. Raises SyntaxProblem."""
     reader, compiler = Reader(text), Compiler(text)
     shell = Running(compiler.script(reader.whole()), surroundings, collects=collects)
+    launch(shell)
     if reader.newer is not None and version_of(text) < 7:
         line = compiler.line(reader.newer[1])
         told = PassOver(line, text.split("\n")[line - 1].strip(), _NEWER.format(reader.newer[0]))

@@ -13,14 +13,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from failsim.history.account import Location
 from failsim.shells.disks import Disks
-from failsim.shells.machine import Answer, Ask, End, PassOver, Say
+from failsim.shells.machine import Answer, Ask, End, Note, PassOver, Say
 from failsim.shells.powershell import values
 from failsim.shells.powershell.automatic import AUTOMATIC, READ_ONLY, environment
-from failsim.shells.powershell.compiling import Code
+from failsim.shells.powershell.compiling import Code, Compiler
+from failsim.shells.powershell.evidence import Cause, Evidence
 from failsim.shells.powershell.frames import Feed, Pipe, Process, Run, Scope, Stage, Then
 from failsim.shells.powershell.parameters import bind_parameters, converted
 from failsim.shells.powershell.values import NOTHING, Array, Assumed, Block, Thing, Trouble, Unknown
+from failsim.shells.reasons import Reason, stopped
 from failsim.shells.surroundings import Surroundings
 from failsim.shells.windows import UNSET
 
@@ -29,7 +32,7 @@ DEEPEST = 300
 
 Signal = tuple[Any, ...]
 """What jumps out: `error` with its record and whether it ends the script, `break` and `continue` with a label,
-`return`, `exit` with a status."""
+`return`, `exit` with a status. Once it is on its way, its `Cause` comes last."""
 
 
 class Over(Exception):  # noqa: N818 - no error
@@ -43,7 +46,9 @@ class Left(Exception):  # noqa: N818 - no error: the script goes on elsewhere
 class Shell:
     """A script in progress. `result`: what it has written, where somebody collects it.
 
-    `processes`: its own under None, and those of its sessions by their ids.
+    `processes`: its own under None, and those of its sessions by their ids. `evidence`: for each text that it
+    has run, by its identity. `passed_over`: the locations that it has reported. `notes`: the closed account, as far as
+    it has not been handed over.
     """
 
     __slots__ = (
@@ -52,9 +57,12 @@ class Shell:
         "code",
         "disks",
         "errors",
+        "evidence",
         "frames",
         "jobs",
+        "notes",
         "over",
+        "passed_over",
         "processes",
         "result",
         "root",
@@ -85,6 +93,78 @@ class Shell:
         self.asks = 0
         self.wanted: Ask | None = None
         self.answer: Answer | None = None
+        self.passed_over: frozenset[Location] = frozenset()
+        self.notes: tuple[Note, ...] = ()
+        self.evidence: dict[int, Evidence] = {}
+        self.evidence_of(code.whole.source).enter(code.body)
+
+    # --- evidence
+
+    def suspects(self, source: Compiler) -> int:
+        """The points of a text that could change something, whatever its variables hold."""
+        raise NotImplementedError
+
+    def evidence_of(self, source: Compiler) -> Evidence:
+        """What has become of the points of a text so far."""
+        found = self.evidence.get(source.identity)
+        if found is None:
+            found = self.evidence[source.identity] = Evidence(source)
+            found.suspects = self.suspects(source)
+        return found
+
+    def skip(self, frame: Run, to: int, why: str) -> None:
+        """Jump forward for a reason that holds on the real cluster as well."""
+        self._pass(frame, to, Cause(why, known=True))
+        frame.at = to
+
+    def miss(self, frame: Run, to: int, why: str) -> None:
+        """Record that the steps up to `to` are not accounted for."""
+        self._pass(frame, to, Cause(why, known=False))
+
+    def _pass(self, frame: Run, to: int, cause: Cause) -> None:
+        self.evidence[frame.code.whole.source.identity].record(frame.points_before(to), cause)
+
+    def abandon(self, frame: Any, cause: Cause) -> None:
+        """Record that what a frame has yet to do does not happen."""
+        if type(frame) is Run:
+            self._pass(frame, len(frame.code.steps), cause)
+        for stage in frame.stages if type(frame) is Pipe else ():
+            if not stage.proved:
+                self.evidence[stage.call.source].record(stage.call.point, cause)
+            for code in (*stage.waiting, *(() if stage.where is None else stage.where.named.values())):
+                evidence = self.evidence_of(code.whole.source)
+                evidence.record(code.whole.points & ~evidence.covered, cause)
+
+    def abandon_all(self, why: str) -> None:
+        """Run nothing more of the script."""
+        while self.frames:
+            self.abandon(self.frames.pop(), Cause(why, known=False))
+
+    def acting(self) -> Stage | None:
+        """The command that has to prove that it was modelled, if what runs now is its own work."""
+        for frame in reversed(self.frames):
+            if type(frame) is Then and frame.name == "settle":
+                stage: Stage = frame.given[0]
+                return stage
+            if type(frame) is not Then and not (type(frame) is Feed and frame.at == 0):
+                break
+        return None
+
+    def prove(self) -> None:
+        """The command that acts now has been modelled."""
+        stage = self.acting()
+        if stage is not None:
+            stage.proved = True
+            self.evidence[stage.call.source].execute(stage.call.point)
+
+    def location(self) -> Location:
+        """The file and line that run now."""
+        stage = self.acting()
+        if stage is not None:
+            found: Location = stage.call.location
+            return found
+        frame = next((frame for frame in reversed(self.frames) if type(frame) is Run and frame.at), None)
+        return Location(1) if frame is None else frame.code.whole.source.location(frame.code.offsets[frame.at - 1])
 
     # --- the loop
 
@@ -214,6 +294,8 @@ class Shell:
         """A cmdlet meets an error that does not end it; `shown`: it has been. Raises Left where it ends the script."""
         wanted = self.preference(action)
         self.fault()
+        if not shown and (stage := self.acting()) is not None:
+            stage.failed = trouble.text
         if wanted in ("stop", "1"):
             stopped = Trouble(trouble.name, trouble.text, trouble.kind)
             self.leave(("error", self.record(stopped), True))
@@ -231,11 +313,11 @@ class Shell:
         elif self.preference(action) != "ignore":
             self.tell(record)
 
-    def pass_over(self, line: int, text: str, why: str) -> None:
+    def pass_over(self, line: int, text: str, why: str, location: Location | None = None) -> None:
         """Say, once, that what stands on a line is not run, or not as it is meant."""
         if (line, text) not in self.told:
             self.told = (*self.told, (line, text))
-            self.frames.append(Then("nothing", [], PassOver(line, text, why)))
+            self.frames.append(Then("nothing", [], PassOver(line, text, why, location)))
 
     def settled(self, unknown: Unknown) -> None:
         """Something is decided by what may be one thing alone: a variable that was forgotten on the way to a node."""
@@ -252,6 +334,8 @@ class Shell:
 
     def leave(self, signal: Signal) -> None:
         """Jump out to where the signal is taken. Raises Over where it ends the script."""
+        if type(signal[-1]) is not Cause:
+            signal = (*signal, self._cause(signal))
         kind, line, last = signal[0], 1, 1
         script = next((frame for frame in self.frames if type(frame) is Run), None)
         while self.frames:
@@ -261,6 +345,7 @@ class Shell:
                 last = max(last, line)  # a block may begin far above
                 if self._leave_frame(frame, signal):
                     return
+                self.abandon(frame, signal[-1])
                 if frame.open:  # it ran on another machine, and only it ends
                     self.frames.pop()
                     if kind == "error":
@@ -275,15 +360,32 @@ class Shell:
                     if signal[1]:
                         self.frames.append(Then("left behind", [frame]))
                     return
+            else:
+                self.abandon(frame, signal[-1])
             self.frames.pop()
         if kind == "exit":
             raise Over(signal[1], "", last, script)
         if kind == "error":
             record = signal[1]
             self.tell(record, shown=True)
-            where = signal[3] if len(signal) > 3 else line
+            where = signal[3] if len(signal) > 4 else line
             raise Over(1, f"line {where} ends it: {values.text_of(record)}", last, script)
         raise Over(0, "" if kind == "return" else f"line {line} ends it: '{kind}' is in no loop", line - 1)
+
+    def _cause(self, signal: Signal) -> Cause:
+        """Why the statements that a jump leaves out do not run. It is known unless an error is involved."""
+        kind, where = signal[0], self.location()
+        if kind == "error":
+            return Cause(stopped(f"an error on {where} comes first: {values.text_of(signal[1])}"), known=False)
+        if kind == "exit" and signal[1]:
+            return Cause(stopped(f"{where} ends the script with exit code {signal[1]}"), known=False)
+        error = self.variable("_")
+        if isinstance(error, Thing) and error.kind.endswith("ErrorRecord"):
+            return Cause(f"{where} has '{kind}' after an error: {values.text_of(error)}", known=False)
+        opened = (each for frame in self.frames if type(frame) is Run for each in frame.open)
+        if kind in ("break", "continue") and not any(_is_loop(each, signal[1]) for each in opened):
+            return Cause(f"{where} has '{kind}' outside a loop, which ends the script", known=False)
+        return Cause(f"'{kind}' on {where} comes first", known=True)
 
     def _ends_here(self, frame: Run) -> bool:
         """Whether this frame is the first one of a script that another one has called."""
@@ -296,7 +398,8 @@ class Shell:
         kind = signal[0]
         while frame.open:
             what, target, depth, outs, more = frame.open[-1]
-            if what == "loop" and kind in ("break", "continue") and signal[1] in (None, more[0]):
+            if kind in ("break", "continue") and _is_loop(frame.open[-1], signal[1]):
+                self._pass(frame, target, signal[-1])
                 self._go_to(frame, target if kind == "break" else more[1], depth, outs)
                 return True
             if what == "remote":
@@ -305,10 +408,12 @@ class Shell:
             if what == "under":
                 self.restore(frame, *more)
             elif what == "finally" or (kind == "error" and what == "try"):
+                self._pass(frame, target, signal[-1])
                 self._go_to(frame, target, depth, outs)
                 frame.values.append(signal)
                 return True
             elif kind == "error" and what == "statement" and self._goes_on(signal):
+                self._pass(frame, target, signal[-1])
                 self._go_to(frame, target, depth, outs)
                 self.tell(signal[1])
                 return True
@@ -376,7 +481,7 @@ class Shell:
         known = node if name == "computername" else environment(name)
         if known is not None or name in UNSET:
             return known
-        why = f"depends on $env:{name}, which the script does not set"
+        why = Reason(f"depends on $env:{name}, which the script does not set", f"set it with --env {name}=VALUE")
         return Unknown(why, among=(None, Assumed(name, why)), about=f"env:{name}")
 
     def assign(self, name: str, value: Any, kind: str | None = None, scope: Scope | None = None) -> Any:
@@ -413,9 +518,22 @@ class Shell:
         if len(self.frames) > DEEPEST:
             text = "The script failed due to call depth overflow."
             raise Trouble("CallDepthOverflow", text, "System.Management.Automation.ScriptCallDepthException")
+        self.evidence_of(code.whole.source).enter(code.body)
+        self.prove()
+        for stage in self._stages():
+            if stage.waiting:
+                self._runs_for(stage, code)
         frame = Run(code, scope, out, self.node, self.process)
         self.frames.append(frame)
         return frame
+
+    def _runs_for(self, stage: Stage, code: Code) -> None:
+        """A code begins that a command may have been waiting for."""
+        left = tuple(one for one in stage.waiting if (one.whole.source, one.body) != (code.whole.source, code.body))
+        stage.waiting = left
+        if stage.where is not None and not left:
+            stage.proved = True
+            self.evidence[stage.call.source].execute(stage.call.point)
 
     def call_block(
         self, block: Block, item: Any, out: Any, arguments: list[Any] | None = None, *, own: bool = False
@@ -427,7 +545,7 @@ class Shell:
             if item is not NOTHING:
                 scope.variables["_"] = item
             bind_parameters(scope, block.code, list(arguments or []), {})
-            self._call_body(block.code, scope, out)
+            self.call(block.code, scope, out)
             return
         frame = self.call(block.code, outer, out)
         if item is not NOTHING:
@@ -435,15 +553,14 @@ class Shell:
             frame.open.append(("under", None, 0, 1, ("_", had, outer.variables.get("_"))))
             outer.variables["_"] = item
 
-    def _call_body(self, code: Code, scope: Scope, out: Any) -> None:
-        for name in ("end", "process", "begin"):
-            if name in code.named:
-                self.call(code.named[name], scope, out)
-        self.call(code, scope, out)
-
     def say(self, text: str, output: str, status: int = 0) -> None:
         """Something that whoever reads the run should see."""
         self.frames.append(Then("nothing", [], Say(text, output, f"line {self.line()}", status)))
+
+
+def _is_loop(opened: tuple[Any, ...], label: str | None) -> bool:
+    """Whether something that is open in a frame is a loop that `break` or `continue` with this label means."""
+    return bool(opened[0] == "loop" and label in (None, opened[4][0]))
 
 
 _MIXED = "depends on how the script is started, as it sets both ${0} and $global:{0}; '$script:{0}' for both would not"

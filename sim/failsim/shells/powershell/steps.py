@@ -13,24 +13,62 @@ from failsim.shells.powershell import computing, members, operators, values
 from failsim.shells.powershell.compiling import Code, Doubt, Parameter
 from failsim.shells.powershell.computing import decided, plain
 from failsim.shells.powershell.doubt import Survey, leave_out, only_makes
-from failsim.shells.powershell.frames import Invocation, Pipe, Run, Stage, Then
+from failsim.shells.powershell.frames import Invocation, Pipe, Run, Scope, Stage, Then
+from failsim.shells.powershell.inventory import COMMAND
 from failsim.shells.powershell.parameters import fitting
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Array, Thing, Trouble, Unclear, Unknown
+from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 
 
-def _jump(_: Shell, frame: Run, to: int) -> None:
+def _jump(shell: Shell, frame: Run, to: int, why: str = "") -> None:
+    """`why`: the reason for leaving out the steps between; without one they are not accounted for."""
+    if why:
+        shell.skip(frame, to, why)
     frame.at = to
 
 
 def _unless(shell: Shell, frame: Run, to: int, after: int, doubt: Doubt) -> None:
+    holds = _condition(shell, frame, after, doubt)
+    if holds is False:
+        shell.skip(frame, to, f"the condition on {shell.location()} is false")
+
+
+def _while(shell: Shell, frame: Run, end: int, doubt: Doubt) -> None:
+    """The condition of a loop. One that could change something is marked in its entry when it has a round."""
+    holds, loop = _condition(shell, frame, end, doubt), frame.open[-1]
+    had_round = len(loop[4]) > 3
+    if holds is False:
+        if not had_round:
+            _never_loops(shell, doubt)
+        frame.at = end
+    elif holds and not had_round and doubt.points & shell.evidence_of(doubt.source).suspects:
+        frame.open[-1] = (*loop[:4], (*loop[4], True))
+
+
+def _never_loops(shell: Shell, body: Doubt) -> None:
+    why = Reason(f"the loop on {shell.location()} ran zero times", DESCRIBE_INPUT)
+    shell.evidence_of(body.source).miss(body.points, why)
+
+
+def _condition(shell: Shell, frame: Run, after: int, doubt: Doubt) -> bool | None:
+    """Whether the condition on the stack holds. None: nobody knows, and the script goes on at `after`."""
     holds = decided(shell, frame.values.pop())
     if type(holds) is Unknown and only_makes(shell, frame, holds, doubt):
         holds = holds.among[0]
     if type(holds) is Unknown:
         leave_out(shell, frame, holds, doubt, after)
-    elif not holds:
-        frame.at = to
+        return None
+    return bool(holds)
+
+
+def _section(shell: Shell, frame: Run, code: Code) -> None:
+    """Run `begin`, `process` or `end` of a script or block that has no input from a pipe."""
+    shell.call(code, frame.scope, frame.outs[-1])
+
+
+def _unsupported(shell: Shell, _: Run, what: str, body: Doubt) -> None:
+    shell.evidence_of(body.source).miss(body.points, f"failsim does not run what is inside '{what}'")
 
 
 def _again(shell: Shell, frame: Run, to: int, until: bool, doubt: Doubt) -> None:
@@ -46,6 +84,7 @@ def _unless_well(shell: Shell, frame: Run, to: int, doubt: Doubt) -> None:
     if type(shell.well) is Unknown:
         leave_out(shell, frame, shell.well, doubt, to)
     elif not shell.well:
+        shell.miss(frame, to, "the command before '&&' fails")
         frame.at = to
 
 
@@ -53,18 +92,19 @@ def _if_well(shell: Shell, frame: Run, to: int, doubt: Doubt) -> None:
     if type(shell.well) is Unknown:
         leave_out(shell, frame, shell.well, doubt, to)
     elif shell.well:
-        frame.at = to
+        shell.skip(frame, to, "the command before '||' succeeds")
 
 
-def _unless_given(_: Shell, frame: Run, name: str, to: int) -> None:
+def _unless_given(shell: Shell, frame: Run, name: str, to: int) -> None:
     if name.lower() in frame.scope.variables:
-        frame.at = to
+        shell.skip(frame, to, f"the parameter -{name} is given a value")
 
 
 def _ask_for(shell: Shell, frame: Run, name: str) -> None:
     """PowerShell asks whoever starts a script for what it must be given; a function has been refused before."""
-    if frame.scope is shell.root and name.lower() not in frame.scope.variables:
-        why = "PowerShell asks for it, and only whoever runs the script knows it; taken as empty"
+    if frame.scope.variables.pop(f"*missing {name.lower()}", False):
+        text = "PowerShell asks for it, and only whoever runs the script knows it; taken as empty"
+        why = Reason(text, f"pass it after '--': -- -{name} VALUE")
         shell.frames.append(Then("nothing", [], PassOver(shell.line(), f"param(${name})", why)))
 
 
@@ -124,6 +164,8 @@ def _iterate(shell: Shell, frame: Run, nothing: bool, after: int, doubt: Doubt) 
         leave_out(shell, frame, over, doubt, after)
         return
     items = [] if over is None and not nothing else values.each(over)
+    if not items:
+        _never_loops(shell, doubt)
     frame.values.append([items, 0, False])
 
 
@@ -160,12 +202,12 @@ def _case(shell: Shell, frame: Run, flags: frozenset[str] | None, over: int, dou
     if holds:
         state[2] = True
     else:
-        frame.at = over
+        shell.skip(frame, over, f"the switch case on {shell.location()} does not match")
 
 
-def _no_case(_: Shell, frame: Run, over: int) -> None:
+def _no_case(shell: Shell, frame: Run, over: int) -> None:
     if frame.values[-1][2]:
-        frame.at = over
+        shell.skip(frame, over, "another case of the switch matches")
 
 
 def _function(_: Shell, frame: Run, name: str, code: Code) -> None:
@@ -188,8 +230,11 @@ def _command(_: Shell, frame: Run, operator: str, given: tuple[Any, ...], text: 
                 arguments.append(("named", what[0], plain(taken.pop(0)), what[1]))
             case _:
                 arguments.append((kind, what[0], None, None))
-    line = frame.code.lines[frame.at - 1]
-    frame.values.append(Invocation(frame.values.pop(), operator, arguments, text, line))
+    source, offset = frame.code.whole.source, frame.code.offsets[frame.at - 1]
+    call = Invocation(frame.values.pop(), operator, arguments, text, frame.code.lines[frame.at - 1])
+    call.location, call.source = source.location(offset), source.identity
+    call.point = source.inventory.point(COMMAND, offset)
+    frame.values.append(call)
 
 
 def _run(shell: Shell, frame: Run, count: int, starts: bool) -> None:
@@ -249,14 +294,20 @@ _TOLD_APART = ("itemnotfoundexception", "psargumentexception", "unauthorizedacce
 """The errors that have their own type here; which others derive from a type, or hold one of it, is not modelled."""
 
 
+def _takes(shell: Shell, statement: str, kinds: tuple[str, ...], record: Thing) -> bool:
+    """Whether a `catch` or a `trap` with these types takes an error."""
+    if not kinds or any(members.is_error(record.get("Exception"), kind) for kind in kinds):
+        return True
+    for kind in kinds:
+        if not kind.lower().endswith(_TOLD_APART):
+            shell.pass_over(shell.line(), f"{statement} [{kind}]", f"whether it takes this is not known: {record.text}")
+    return False
+
+
 def _catch(shell: Shell, frame: Run, kinds: tuple[str, ...], other: int) -> None:
     record = frame.values[-1][1]
-    thrown = record.get("Exception")
-    if kinds and not any(members.is_error(thrown, kind) for kind in kinds):
-        frame.at = other
-        for kind in kinds:
-            if not kind.lower().endswith(_TOLD_APART):
-                shell.pass_over(shell.line(), f"catch [{kind}]", f"whether it takes this is not known: {record.text}")
+    if not _takes(shell, "catch", kinds, record):
+        shell.skip(frame, other, "its catch block is for another type of error")
         return
     shell.well = False
     frame.values.pop()
@@ -264,6 +315,34 @@ def _catch(shell: Shell, frame: Run, kinds: tuple[str, ...], other: int) -> None
     had = "_" in frame.scope.variables, frame.scope.variables.get("_")
     frame.open.append(("under", None, len(frame.values), len(frame.outs), ("_", *had)))
     frame.scope.variables["_"] = record
+
+
+def _traps(shell: Shell, _: Run, traps: Doubt) -> None:
+    shell.evidence_of(traps.source).skip(traps.points, "its trap has no error to catch")
+
+
+def _trap(shell: Shell, frame: Run, handlers: tuple[tuple[tuple[str, ...], Code], ...]) -> None:
+    """An error comes to the traps of a list of statements. One for its type goes before one for any error."""
+    signal = frame.values.pop()
+    ordered = sorted(handlers, key=lambda each: not each[0])
+    handler = next((code for kinds, code in ordered if _takes(shell, "trap", kinds, signal[1])), None)
+    if handler is None:
+        frame.values.append(signal)
+        shell.frames.insert(shell.frames.index(frame) + 1, Then("not trapped", [frame]))
+        return
+    shell.well = False
+    shell.remember(signal[1])
+    scope = Scope(frame.scope)
+    scope.variables["_"] = signal[1]
+    shell.call(handler, scope, frame.outs[-1])
+
+
+def _trapped(shell: Shell, frame: Run) -> None:
+    """The end of a trap: the error is shown, unless errors stop the script."""
+    record = frame.scope.variables["_"]
+    if shell.preference() in ("stop", "1"):
+        shell.pass_over(shell.line(), "trap", "whether the script goes on after it under 'Stop' is not followed")
+    shell.tell(record)
 
 
 def _throw_again(shell: Shell, frame: Run) -> None:
@@ -283,6 +362,8 @@ STEPS: dict[str, Callable[..., None]] = {
     "collected": _collected, "open": _open, "close": _close, "leave loop": _leave_loop, "iterate": _iterate,
     "next": _next, "case": _case, "no case": _no_case, "function": _function, "command": _command, "run": _run,
     "break": _break, "continue": _continue, "return": _return, "exit": _exit, "throw": _throw, "catch": _catch,
+    "while": _while, "section": _section, "unsupported": _unsupported, "traps": _traps, "trap": _trap,
+    "trapped": _trapped,
     "throw again": _throw_again, "go on leaving": _go_on_leaving, "well": _well, "enumerate": _enumerate,
 }  # fmt: skip
 """What each step of a code does."""

@@ -1,0 +1,88 @@
+"""Records the evidence for the commands of a pipeline.
+
+A cmdlet that can change something must prove, for each object that it takes, that it was modelled: it enters a command,
+reports that it cannot be followed, runs its script block, or finds that its target is harmless. See `Shell.prove`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from failsim.shells.powershell import changes
+from failsim.shells.powershell.binding import arguments
+from failsim.shells.powershell.compiling import Code
+from failsim.shells.powershell.frames import Stage, Then
+from failsim.shells.powershell.state import Shell
+from failsim.shells.powershell.values import Block, each
+from failsim.shells.reasons import DESCRIBE_INPUT, Reason
+
+NO_INPUT = Reason("its pipeline had no input", DESCRIBE_INPUT)
+_NO_TARGET = Reason("it found nothing to change", DESCRIBE_INPUT)
+_RUNS_EACH_BLOCK = ("ForEach-Object", "Where-Object", *changes.RUNS_BLOCKS)
+
+
+def begin(shell: Shell, stage: Stage) -> None:
+    """A command begins. It is expected to run the script blocks that it is given; a function only its own body."""
+    stage.waiting = _blocks(shell, stage)
+
+
+def _blocks(shell: Shell, stage: Stage) -> tuple[Code, ...]:
+    values = (one for _, _, value, _ in arguments(shell, stage.call) for one in each(value))
+    return tuple(value.code for value in values if isinstance(value, Block))
+
+
+def expect_proof(shell: Shell, stage: Stage) -> None:
+    """The command is about to act. Whatever is put on the frames next has to prove that it was modelled."""
+    stage.proved, stage.harmless, stage.failed = False, False, ""
+    shell.frames.append(Then("settle", [stage]))
+
+
+def _settle(shell: Shell, stage: Stage) -> None:
+    evidence, point = shell.evidence[stage.call.source], stage.call.point
+    if stage.harmless or (stage.proved and not stage.failed):
+        evidence.execute(point)
+    elif stage.failed:
+        why = Reason(f"it fails: {stage.failed}", DESCRIBE_INPUT)
+        evidence.miss(point, why)
+        miss_blocks(shell, stage, _blocks(shell, stage), why)
+    elif stage.given.get("WhatIf"):
+        evidence.skip(point, "-WhatIf is in effect")
+    else:
+        evidence.miss(point, _NO_TARGET)
+
+
+def miss_blocks(shell: Shell, stage: Stage, codes: tuple[Code, ...], why: str) -> None:
+    """A command does not run these script blocks."""
+    for code in codes:
+        shell.evidence_of(code.whole.source).miss(code.whole.points, why)
+    stage.waiting = ()
+
+
+def finish(shell: Shell, stage: Stage) -> None:
+    """No more objects come. The command is accounted for after whatever is put on the frames next."""
+    shell.frames.append(Then("finished", [stage]))
+
+
+def _finished(shell: Shell, stage: Stage) -> None:
+    evidence, point = shell.evidence[stage.call.source], stage.call.point
+    if stage.where is not None:
+        process = stage.where.named.get("process")
+        if not stage.took and process is not None:
+            evidence.miss(point, NO_INPUT)
+            miss_blocks(shell, stage, (process,), NO_INPUT)
+        elif stage.waiting:
+            evidence.miss(point, "failsim did not run the function")
+    elif stage.does != "program" and not stage.took:
+        evidence.miss(point, NO_INPUT)
+        miss_blocks(shell, stage, stage.waiting, NO_INPUT)
+    else:
+        if stage.does != "program" and not changes.must_prove(stage.does):
+            evidence.execute(point)
+        for code in stage.waiting:
+            owner = shell.evidence_of(code.whole.source)
+            owner.miss(code.whole.points & owner.suspects, "it is in a script block that failsim did not run")
+            if stage.does in _RUNS_EACH_BLOCK:
+                owner.owed |= owner.source.inventory.owned[code.body]
+
+
+THEN: dict[str, Callable[..., None]] = {"settle": _settle, "finished": _finished}
