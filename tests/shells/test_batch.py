@@ -116,7 +116,7 @@ def test_what_is_set_locally_stays_when_the_script_jumps(cluster):
         (f":a\ngoto a\n{SET} 1 /f", 3),
         (f"reg query {KEY}\\Nope || exit /b 1\n{SET} 1 /f", 2),
         (f"{SET} 1 /f\nif (", 2),
-        (f"reg query {KEY}\\Nope || exit /b 1\necho done\n:undo\n{SET} 1 /f", None),
+        (f"reg query {KEY}\\Nope || exit /b 1\necho done\n:undo\n{SET} 1 /f", 4),  # it would fall through
         (f"exit /b 0\n{SET} 1 /f", None),
     ],
 )

@@ -64,6 +64,13 @@ def runs_code(name: str) -> bool:
     return command_name(name) in _RUN_CODE
 
 
+def is_query(name: str, arguments: Arguments) -> bool:
+    """Whether `reg`, `sc`, `net` or `cluster` only reads, as far as its words show. A name in it may be unknown."""
+    pattern = _QUERIES.get(command_name(name))
+    line = "".join(("?" if word is None else re.sub(r"\s", "_", word.lower())) + " " for word in arguments)
+    return pattern is not None and re.fullmatch(pattern, line) is not None
+
+
 def only_reads(command: Command) -> bool:
     """Whether a modelled command changes no registry, service or cluster."""
     request = command.request
@@ -272,6 +279,15 @@ CMDLETS = {
 }
 
 ALLOWED = {**PROGRAMS, **CMDLETS}
+
+_QUERIES = {
+    "reg": r"(?:query|export|save|compare) .*",
+    "sc": r"(?:(?:\\\\\S+|\?) )?(?:query|queryex|q[cdft]\w*|sdshow|enumdepend|get\w+name) .*",
+    **dict.fromkeys(("net", "net1"), r"start |(?:use|user|view|session|share|localgroup|group|time|send|help\w*) .*"),
+    "cluster": r"(?:/cluster:\S+ |[^/?]\S* )?(?:(?:res|resource|group|node) (?:[^/]\S* )?)?"
+    r"(?:/(?:stat|status|list|listowners|listdep|ver|version|node:\S+|check|checkpoints|priv|prop) )*",
+}
+"""Command lines of the modelled programs that only read; `?` is an unknown word."""
 
 ASKING = _words("comp fc netstat nltest nslookup ping query quser qwinsta tasklist where wmic")
 """Harmless programs whose exit code says what they found. The others are assumed to succeed."""

@@ -8,14 +8,27 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
+from failsim.history.account import Entry, Status
 from failsim.shells.batch import arithmetic, doubt, expanding, loops, marks, variables
 from failsim.shells.batch.filters import missing
-from failsim.shells.batch.parsing import BLANK, If, Plain, Test
+from failsim.shells.batch.parsing import BLANK, For, If, Plain, Test, label_of
 from failsim.shells.batch.programs import run_program
-from failsim.shells.batch.state import CONSOLE, Letters, Run, Shell, Text, Unsure, file_name
+from failsim.shells.batch.state import (
+    CONSOLE,
+    Letters,
+    Run,
+    Shell,
+    Text,
+    Unsure,
+    call_words,
+    file_name,
+    supply,
+    words_of,
+)
 from failsim.shells.copying import carried
 from failsim.shells.disks import Written
-from failsim.shells.machine import Ask, PassOver
+from failsim.shells.machine import Ask, Note
+from failsim.shells.reasons import MISSING_FILE, Reason, prefixed
 from failsim.shells.surroundings import CONFIRMS, WHETHER_THERE
 from msgspec.structs import replace
 
@@ -25,10 +38,22 @@ Inner = Callable[[Shell, str, int], "Ask | None"]
 def run(shell: Shell, text: str, node: Plain) -> Ask | None:
     """Run one command, whose text has all its variables."""
     text = text.lstrip(f"{BLANK}@")
-    if not text.strip():
-        return None
+    asked = _run(shell, text, node) if text.strip() else None
+    if shell.current is not None and _is_harmless(shell, text, shell.current):
+        shell.executed()
+    return asked
+
+
+def _is_harmless(shell: Shell, text: str, command: Plain | For) -> bool:
+    """Whether a command that needs evidence turns out to be harmless with its actual arguments."""
+    script = shell.text
+    needs_evidence = script is None or shell.account.is_pending(script.source, command)
+    return needs_evidence and not doubt.alters(shell, text.strip())
+
+
+def _run(shell: Shell, text: str, node: Plain) -> Ask | None:
     if (reason := doubt.why(shell, text)) and doubt.alters(shell, text):
-        return shell.pass_over(node.line, marks.shown(text), f"what it does {reason}")
+        return shell.pass_over(node.line, marks.shown(text), prefixed("what it does", reason))
     found = INNER_NAME.match(text)
     if found is not None:
         name, rest = found[1].lower(), text[found.end() :]
@@ -106,10 +131,14 @@ def _ask(shell: Shell, text: str, line: int) -> Ask | None:
             shell.set(name, first)
         shell.status = int(not first)
         return None
+    if (answer := shell.surroundings.inputs.environment.get(name.lower())) is not None:
+        shell.set(name, answer)
+        return Note(Entry(Status.ASSUMED, shell.location(line), f"set /p {text}", f"the answer is {answer!r}"))
     if CONFIRMS.search(prompt):
         shell.set(name, "Y")
         return None
-    return shell.pass_over(line, f"set /p {text}", "it asks for what only whoever runs it knows; taken as empty")
+    why = Reason("it asks for what only whoever runs it knows; taken as empty", supply(name))
+    return shell.pass_over(line, f"set /p {text}", why)
 
 
 def _list_variables(shell: Shell, prefix: str, line: int) -> Ask | None:
@@ -146,28 +175,28 @@ def _endlocal(shell: Shell, _: str, __: int) -> Ask | None:
 # --- jumps and calls ------------------------------------------------------------------------------------------
 
 
-def _label(text: str) -> str:
-    return re.split(r"[\s:+,;=&|<>()]", text.strip().lstrip(":").strip(), maxsplit=1)[0].lower()
-
-
 def _found(lines: tuple[str, ...], label: str, after: int) -> int | None:
     """The line behind a label: the next one with that name, or the first from the beginning."""
-    places = [at for at, line in enumerate(lines) if line.lstrip(f"{BLANK}").startswith(":") and _label(line) == label]
+    places = [
+        at for at, line in enumerate(lines) if line.lstrip(f"{BLANK}").startswith(":") and label_of(line) == label
+    ]
     return next((at for at in places if at >= after), places[0] if places else None)
 
 
-def _goto(shell: Shell, rest: str, _: int) -> Ask | None:
-    label = _label(rest)
-    text = shell.unwind()
+def _goto(shell: Shell, rest: str, line: int) -> Ask | None:
+    label, text = label_of(rest), shell.text
     if text is None:
         return None
+    why = f"line {line} jumps to ':{label}'"
     if label == "eof":
+        shell.unwind(why)
         shell.leave(text)
         return None
     at = _found(text.lines, label, text.at)
     if at is None:
-        shell.stack.append(text)
+        shell.executed()
         return shell.end(1, f"line {text.at}: there is no label ':{label}'; cmd ends the file there")
+    shell.unwind(why, to=at)
     # What belongs to this call goes on with it.
     shell.stack.append(replace(text, at=at + 1))
     stands = tuple(shell.stack), shell.variables, shell.locals, shell.status, shell.texts, shell.disks.files
@@ -181,41 +210,48 @@ def _call(shell: Shell, rest: str, line: int) -> Ask | None:
     script = shell.text
     rest = rest.lstrip(BLANK)
     if script is not None:
-        rest = expanding.percent(rest, shell.look, script.arguments, batch=script.batch)
-    words = _words(rest)
+        rest = expanding.percent(rest, shell.look, script.arguments, batch=script.batch, given=script.given)
+    words, given = call_words(rest)
     if not words:
+        shell.executed()
         return None
     if rest.startswith(":") and script is not None:
-        label = _label(words[0])
+        label = label_of(words[0])
         at = len(script.lines) if label == "eof" else _found(script.lines, label, 0)
         if at is None:
             shell.status = 1
+            if shell.current is not None:
+                why = Reason(f"there is no label ':{label}'", "correct the name of the label")
+                shell.account.miss_points(script.source, script.source.points(shell.current), why)
             return shell.say(f"The system cannot find the batch label specified - {label}", line, f"call {rest}")
-        shell.call(
-            Text(script.lines, at + 1, tuple(words), len(shell.locals), script.line, script.prefix, script.batch)
-        )
+        called = replace(script, at=at + 1, arguments=tuple(words), locals=len(shell.locals), given=given)
+        shell.call(replace(called, shell=False, routine=True))
         return None
-    if shell.call_file(words, line):
+    if shell.call_file(rest, line):
         return None
     return run(shell, rest, Plain(rest, line))
 
 
-def _words(text: str) -> list[str]:
-    """The arguments of a call, with their quotes."""
-    return re.findall(rf'(?:"[^"]*"?|[^{re.escape(BLANK)}"])+', text)
+_SUCCESS = (None, 0, 1641, 3010)
+"""What `exit` is given when nothing has failed. The last two mean success with a restart (Windows Installer)."""
 
 
 def _exit(shell: Shell, rest: str, line: int) -> Ask | None:
     only_this = "/b" in rest.lower()
     number = arithmetic.whole(rest.lower().replace("/b", ""))
     shell.status = shell.status if number is None else number
-    left = doubt.next_change(shell, in_section=True) if shell.status else None
-    text = shell.unwind(shell=not only_this)
+    why = f"line {line} ends the script with status {shell.status}"
+    left = doubt.next_change(shell, why, in_section=True) if shell.status else None
+    ended = next((task for task in reversed(shell.stack) if isinstance(task, Text) and (only_this or task.shell)), None)
+    if ended is not None and ended is not shell.stack[0]:
+        why = f"line {line} returns with status {shell.status}"
+    why = why if number in _SUCCESS else Reason(why, "check why the script fails on this cluster")
+    if number not in _SUCCESS and ended is not None and ended is shell.stack[0]:
+        shell.fail(why)
+    text = shell.unwind(why, shell=not only_this, failed=number not in _SUCCESS)
     if text is not None:
         shell.leave(text)
-    if left is not None and shell.text is None:
-        return PassOver(*left, f"line {line} ends the script with status {shell.status}")
-    return None
+    return left if shell.text is None else None
 
 
 def _shift(shell: Shell, rest: str, _: int) -> Ask | None:
@@ -244,7 +280,9 @@ def decide(shell: Shell, node: If, letters: Letters) -> Ask | None:
             doubt.leave_out(shell, holds, node.then, node.otherwise)
             return None
         holds = guess
-    chosen = node.then if holds != test.negated else node.otherwise
+    met = holds != test.negated
+    chosen, other = (node.then, node.otherwise) if met else (node.otherwise, node.then)
+    shell.skip(f"the condition on line {node.line} is {'true' if met else 'false'}", other)
     if chosen is not None:
         shell.stack.append(Run(chosen, letters))
     return None
@@ -289,7 +327,9 @@ def _exists(shell: Shell, path: str) -> bool | str:
         return True
     found = shell.surroundings.has(path, shell.disks, shell.node)
     if found is None:
-        return shell.unknown(f"depends on {path}, {WHETHER_THERE}")
+        return shell.unknown(
+            Reason(f"depends on {path}, {WHETHER_THERE}", "put the file beside the script", MISSING_FILE)
+        )
     return found
 
 
@@ -297,7 +337,7 @@ def _exists(shell: Shell, path: str) -> bool | str:
 
 
 def _type(shell: Shell, rest: str, line: int) -> Ask | None:
-    names = _words(rest)
+    names = words_of(rest)
     texts = [text if (text := shell.content(name)) is not None else missing(shell, name) for name in names]
     there = [_exists(shell, marks.plain(name)) for name in names]
     shell.status = int(not there or False in there)
@@ -312,7 +352,7 @@ def _carries(tool: str) -> Inner:
     """`copy`, `move`, `ren`, `del` and their like: what they do to files."""
 
     def run(shell: Shell, rest: str, _: int) -> None:
-        shell.disks, shell.status = carried(tool, _words(rest), shell.surroundings, shell.disks, shell.node)
+        shell.disks, shell.status = carried(tool, words_of(rest), shell.surroundings, shell.disks, shell.node)
 
     return run
 
@@ -341,7 +381,7 @@ def _pop(shell: Shell, _: str, __: int) -> Ask | None:
 
 def _make_folder(shell: Shell, rest: str, _: int) -> Ask | None:
     shell.status = 0
-    for name in _words(rest):
+    for name in words_of(rest):
         shell.disks = shell.disks.having(name, shell.node, Written(""))
     return None
 
@@ -350,6 +390,16 @@ def _nothing(shell: Shell, _: str, __: int) -> Ask | None:
     """What changes nothing here, and succeeds."""
     shell.status = 0
     return None
+
+
+def _associate(name: str) -> Inner:
+    """`assoc` and `ftype`, which write below `HKLM\\SOFTWARE\\Classes` when they are given a value."""
+
+    def run(shell: Shell, rest: str, line: int) -> Ask | None:
+        shell.status = 0
+        return shell.pass_over(line, f"{name}{rest}", "file associations are not supported") if "=" in rest else None
+
+    return run
 
 
 def _silent(_: Shell, __: str, ___: int) -> Ask | None:
@@ -376,7 +426,7 @@ def _version(shell: Shell, rest: str, line: int) -> Ask | None:
 
 def _directory(shell: Shell, rest: str, line: int) -> Ask | None:
     """`dir` and `vol`: they fail where nothing is there; `dir /b *.reg` says the names of files."""
-    words = _words(rest)
+    words = words_of(rest)
     path = next((word for word in words if not word.startswith("/")), ".")
     files = loops.files_of(shell, path) if set("*?") & set(path) else []
     there = doubt.mark_in(shell, *files) or (bool(files) if set("*?") & set(path) else _exists(shell, path))
@@ -405,7 +455,8 @@ INNER: dict[str, Inner] = {
     **{name: _moment(name) for name in ("date", "time")},
     "ver": _version,
     **dict.fromkeys(("dir", "vol"), _directory),
-    **dict.fromkeys(("verify", "path", "prompt", "assoc", "ftype", "mklink"), _nothing),
+    **dict.fromkeys(("verify", "path", "prompt", "mklink"), _nothing),
+    **{name: _associate(name) for name in ("assoc", "ftype")},
     **dict.fromkeys(("rd", "rmdir"), _nothing),
     **dict.fromkeys(("cd", "chdir"), _go_to),
     "pushd": _push,

@@ -11,9 +11,10 @@ from collections.abc import Iterator
 
 from failsim.scenario.command import CreateKey, SetValue
 from failsim.shells.batch import marks
-from failsim.shells.batch.parsing import BLANK, Block, For, If, Joined, Node, Plain, UnexpectedError, read
+from failsim.shells.batch.parsing import BLANK, Node, Plain, UnexpectedError, commands_in, read
 from failsim.shells.batch.state import Shell, Text
 from failsim.shells.machine import PassOver
+from failsim.shells.reasons import prefixed
 
 _SETS = re.compile(r'set\s+(?:/[ap]\s+)?"?([^=\s"]+)\s*[-+*/%&^|<>]*=', re.IGNORECASE)
 
@@ -64,7 +65,8 @@ def _makes(shell: Shell, text: str, about: str) -> bool:
 
 def leave_out(shell: Shell, mark: str, *nodes: Node | None) -> None:
     """Do not run these commands, and say so of each that changes something."""
-    reason, mark = f"whether it runs {why(shell, mark)}", mark_in(shell, mark)
+    reason, mark = prefixed("whether it runs", why(shell, mark)), mark_in(shell, mark)
+    shell.miss(reason, *nodes)
     for node in nodes:
         for each in _plain(node):
             text = each.text.strip(f"{BLANK}@")
@@ -74,21 +76,13 @@ def leave_out(shell: Shell, mark: str, *nodes: Node | None) -> None:
                 if not (marks.serves(text[sets.end() :]) and marks.serves(shell.look(sets[1]) or "")):
                     shell.set(sets[1], mark)
             elif alters(shell, text):
-                shell.waiting = (*shell.waiting, PassOver(each.line, marks.shown(text), reason))
+                told = PassOver(each.line, marks.shown(text), reason, shell.location(each.line))
+                shell.waiting = (*shell.waiting, told)
 
 
 def _plain(node: Node | None) -> list[Plain]:
     """The commands within a command."""
-    match node:
-        case Plain():
-            return [node]
-        case Block(commands=inner) | Joined(commands=inner):
-            return [plain for each in inner for plain in _plain(each)]
-        case If(then=then, otherwise=other):
-            return _plain(then) + _plain(other)
-        case For(body=body):
-            return _plain(body)
-    return []
+    return [command for command in commands_in(node) if isinstance(command, Plain)]
 
 
 def alters(shell: Shell, text: str) -> bool:
@@ -104,7 +98,7 @@ def alters(shell: Shell, text: str) -> bool:
 _TALKS = re.compile(r"(?:echo|rem|exit|goto|call|endlocal|pause|timeout|title|cls)\b", re.IGNORECASE)
 
 
-def next_change(shell: Shell, *, in_section: bool = False, here: bool = False) -> tuple[int, str] | None:
+def next_change(shell: Shell, reason: str, *, in_section: bool = False, here: bool = False) -> PassOver | None:
     """The first line, and what stands there, that a script does not come to when it ends now, and that would change
     something; `in_section`: up to the next label; `here`: none of a script that has called it.
     """
@@ -120,7 +114,7 @@ def next_change(shell: Shell, *, in_section: bool = False, here: bool = False) -
                 continue
             plain = [each.text.strip(f"{BLANK}@") for each in _plain(node)]
             if any(each and _TALKS.match(each) is None and alters(shell, each) for each in plain):
-                return text.line or at + 1, line
+                return PassOver(text.line or at + 1, line, reason, text.location(text.line or at + 1))
     return None
 
 

@@ -36,10 +36,11 @@ class LengthError(ValueError):
     """A line that cmd.exe refuses for its length."""
 
 
-def percent(line: str, look: Look, arguments: tuple[str, ...], *, batch: bool) -> str:
+def percent(line: str, look: Look, arguments: tuple[str, ...], *, batch: bool, given: str | None = None) -> str:
     """A line with its variables and arguments put in; `arguments` begin with the script's name.
 
     `batch` False: it was typed, where `%%` stays and what nobody has set does too.
+    `given`: the arguments as they were written, for `%*`, which `shift` does not change.
     """
     built: list[str] = []
     at = 0
@@ -55,7 +56,7 @@ def percent(line: str, look: Look, arguments: tuple[str, ...], *, batch: bool) -
             built.append("%")
             at = mark + 2
         elif argument is not None:
-            built.append(_argument(argument, arguments))
+            built.append(given if argument["all"] and given is not None else _argument(argument, arguments))
             at = argument.end()
         elif variable is None or value is None:
             # In a batch file one that is not set is nothing; with a change behind it, the change is left.

@@ -11,11 +11,10 @@ import re
 from failsim.shells.batch import doubt, marks
 from failsim.shells.batch.arithmetic import whole
 from failsim.shells.batch.filters import missing
-from failsim.shells.batch.parsing import BLANK, For
-from failsim.shells.batch.state import Count, Letters, Shell
+from failsim.shells.batch.parsing import For
+from failsim.shells.batch.state import Count, Letters, Shell, no_rounds, words_of
 from failsim.shells.machine import Ask
 
-_WORD = re.compile(rf'(?:"[^"]*"?|[^{re.escape(BLANK)}"])+')
 _OTHER = r"\s+(?=(?:tokens|skip|eol|usebackq|delims)\b)"
 
 
@@ -26,7 +25,9 @@ def begin(shell: Shell, loop: For, letters: Letters) -> Ask | None:
         case "l" if marks.DOUBTFUL.search(over):
             doubt.leave_out(shell, doubt.mark_in(shell, over), loop.body)
         case "l":
-            start, step, last = ([whole(part) or 0 for part in _WORD.findall(over)] + [0, 0, 0])[:3]
+            start, step, last = ([whole(part) or 0 for part in words_of(over)] + [0, 0, 0])[:3]
+            if (start > last) if step >= 0 else (start < last):
+                shell.miss(no_rounds(loop), loop.body)
             shell.stack.append(Count(loop, start, step, last, letters))
         case "f":
             _over_lines(shell, loop, letters, over.strip())
@@ -38,15 +39,15 @@ def begin(shell: Shell, loop: For, letters: Letters) -> Ask | None:
             else:
                 shell.each(loop, tuple(((loop.letter, item),) for item in items), letters)
         case _:
-            return shell.pass_over(
-                loop.line, f"for /{loop.kind} ... in ({over})", "which folders there are is not known"
-            )
+            why = "which folders there are is not known"
+            shell.miss(why, loop.body)
+            return shell.pass_over(loop.line, f"for /{loop.kind} ... in ({over})", why)
     return None
 
 
 def _items(shell: Shell, over: str) -> list[str]:
     """The words of the list; one with a wildcard stands for the files that match it."""
-    words = _WORD.findall(over)
+    words = words_of(over)
     return [item for word in words for item in (files_of(shell, word) if set("*?") & set(word) else [word])]
 
 
@@ -70,11 +71,10 @@ def _over_lines(shell: Shell, loop: For, letters: Letters, over: str) -> None:
     elif quote == ("'" if back else '"'):
         over_text(shell, loop, text, letters)
     else:
-        contents = [shell.content(name) for name in _WORD.findall(over)]
+        contents = [shell.content(name) for name in words_of(over)]
         shell.status = 1 if None in contents else shell.status
         texts = [
-            missing(shell, name) if text is None else text
-            for name, text in zip(_WORD.findall(over), contents, strict=True)
+            missing(shell, name) if text is None else text for name, text in zip(words_of(over), contents, strict=True)
         ]
         over_text(shell, loop, "\n".join(texts), letters)
 

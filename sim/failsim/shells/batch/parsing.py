@@ -9,9 +9,11 @@ Sources:  learn.microsoft.com windows-commands cmd, if and for. Measured in `tes
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Callable, Sequence
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 
 class UnexpectedError(ValueError):
@@ -28,11 +30,12 @@ class Redirect(Struct, frozen=True):
 
 
 class Plain(Struct, frozen=True):
-    """One command as a text; `line` counts from 1."""
+    """One command as a text; `line` counts from 1, and `order` counts the commands before it on that line."""
 
     text: str
     line: int
     redirects: tuple[Redirect, ...] = ()
+    order: int = 0
 
 
 class Block(Struct, frozen=True):
@@ -77,6 +80,13 @@ class For(Struct, frozen=True):
     over: str
     body: Node
     line: int
+    order: int = 0
+
+    @property
+    def command(self) -> str:
+        """The command whose output `for /f` reads; empty if there is none."""
+        over, quote = self.over.strip(), "`" if "usebackq" in self.options.lower() else "'"
+        return over[1:].removesuffix(quote) if self.kind == "f" and over.startswith(quote) else ""
 
 
 Node = Plain | Block | Joined | If | For
@@ -101,6 +111,25 @@ def read(lines: Sequence[str], at: int, expand: Callable[[str], str], line: int 
     return node, reader.next
 
 
+def commands_in(node: Node | None) -> list[Plain | For]:
+    """The commands within a statement, in the order of the text. A loop counts if it runs a command for its lines."""
+    match node:
+        case Plain():
+            return [node]
+        case Block(commands=inner) | Joined(commands=inner):
+            return [command for each in inner for command in commands_in(each)]
+        case If(then=then, otherwise=otherwise):
+            return commands_in(then) + commands_in(otherwise)
+        case For(body=body):
+            return [node, *commands_in(body)] if node.command else commands_in(body)
+    return []
+
+
+def label_of(text: str) -> str:
+    """The label that a line defines, or that the arguments of `goto` or `call` name, in lower case."""
+    return re.split(r"[\s:+,;=&|<>()]", text.strip().lstrip(":").strip(), maxsplit=1)[0].lower()
+
+
 class _Reader:
     def __init__(self, lines: Sequence[str], at: int, expand: Callable[[str], str], whole: int | None) -> None:
         self.lines, self.expand, self.whole = lines, expand, whole
@@ -109,7 +138,13 @@ class _Reader:
         self.text = ""
         self.at = 0
         self.starts: list[tuple[int, int]] = []
+        self.commands: Counter[int] = Counter()
         self.more("")
+
+    def order(self, line: int) -> int:
+        """Count a command on this line, and return how many came before it."""
+        self.commands[line] += 1
+        return self.commands[line] - 1
 
     def more(self, between: str) -> bool:
         """Read on into the next line."""
@@ -248,7 +283,7 @@ class _Reader:
                     continue
             built += char
             self.at += 1
-        return Plain(built, line, tuple(redirects))
+        return Plain(built, line, tuple(redirects), self.order(line))
 
     def redirect(self, handle: str, inside: bool) -> Redirect:
         into = self.peek() == ">"
@@ -365,7 +400,8 @@ class _Reader:
         self.skip(" \t")
         if self.peek() in ("", "\n"):
             raise UnexpectedError("nothing follows 'do'")
-        return For(kind, options, letter, over, self.joined(inside), line)
+        loop = For(kind, options, letter, over, NOTHING, line)
+        return replace(loop, order=self.order(line) if loop.command else 0, body=self.joined(inside))
 
     def listed(self, line: int) -> str:
         """What a loop goes over, up to the parenthesis that closes it."""

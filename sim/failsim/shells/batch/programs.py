@@ -36,14 +36,14 @@ from failsim.scenario.command import (
 )
 from failsim.scenario.command import Shell as Tool
 from failsim.scenario.command_text import PROGRAMS, program, tool_of
-from failsim.scenario.side_effects import ASKING, is_harmless, only_reads
-from failsim.scenario.words import CommandError, Files, Names, Word, find, split
+from failsim.scenario.side_effects import ASKING, is_harmless, is_query, only_reads
+from failsim.scenario.words import Code, CommandError, Files, Names, Word, find, split
 from failsim.shells.batch import doubt, marks
 from failsim.shells.batch.filters import FILTERS
 from failsim.shells.batch.state import CONSOLE, Shell, Told
 from failsim.shells.copying import TOOLS, carried
-from failsim.shells.harmless import asks_for_more
-from failsim.shells.machine import Ask, Look, PassOver, Pause
+from failsim.shells.machine import Ask, Look, Pause
+from failsim.shells.reasons import Reason
 from failsim.shells.windows import BITS_32, has_users_key
 from msgspec.structs import replace
 
@@ -80,12 +80,18 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
         given = [word.text for word in words[1:]]
         shell.disks, shell.status = carried(tool, given, shell.surroundings, shell.disks, shell.node)
         return None
-    if shell.call_file([word.text for word in words], line, comes_back=False):
+    if shell.call_file(marked, line, comes_back=False):
         return None
     _look(shell, tool)
     if _is_allowed(shell, marked):
         return None
-    return shell.pass_over(line, text, f"what '{tool}' changes is not known here")
+    return shell.pass_over(line, text, _unsupported(text, f"what '{tool}' changes is not known here"))
+
+
+def _unsupported(text: str, why: str) -> Reason:
+    """The reason for a program that failsim does not model."""
+    name = tool_of(split(text)[0])
+    return Reason(why, f"if it changes no registry key, service or cluster, pass --harmless {name}")
 
 
 def _is_allowed(shell: Shell, text: str) -> bool:
@@ -118,7 +124,7 @@ def alters(shell: Shell, text: str) -> bool:
         if tool in PROGRAMS:
             return not only_reads(program(text, words, shell.surroundings.names, _files(shell), answered=True))
     except CommandError as error:
-        return not words or not asks_for_more(_plain(words), error.problem)
+        return not words or not _asks_for_more(words, error)
     return not _is_allowed(shell, text)
 
 
@@ -132,8 +138,12 @@ def request(shell: Shell, text: str) -> Request | None:
         return None
 
 
-def _plain(words: list[Word]) -> str:
-    return " ".join((tool_of(words[0]), *(word.text for word in words[1:])))
+_NOT_LISTED = (Code.OTHER_HIVE, Code.OTHER_CLUSTER, Code.CORE_OBJECT, Code.UNCLUSTERED_SERVICE, Code.UNCERTAIN_SERVICE)
+
+
+def _asks_for_more(words: list[Word], error: CommandError) -> bool:
+    """Whether a command only reads something that a server may have and that the scenario does not list."""
+    return error.code in _NOT_LISTED and is_query(words[0].text, [word.text for word in words[1:]])
 
 
 def _ask_elsewhere(shell: Shell, words: list[Word]) -> None:
@@ -150,11 +160,11 @@ def _known(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
     try:
         command = program(text, words, names, _files(shell), answered=answered)
     except CommandError as error:
-        if asks_for_more(_plain(words), error.problem):
+        if _asks_for_more(words, error):
             _ask_elsewhere(shell, words)
             return None
         # What is right and not modelled would succeed.
-        succeeds = "documented and not modelled" in error.problem or "no checkpoint holds another" in error.problem
+        succeeds = error.code in (Code.NOT_MODELLED, Code.OTHER_HIVE)
         return shell.pass_over(line, text, error.problem, int(not succeeds))
     if isinstance(command.request, ImportFile | RestoreKey | ExportKey | SaveKey):
         request = replace(command.request, file=shell.disks.whole(command.request.file))
@@ -169,6 +179,7 @@ def _known(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
         if command.request.output == CANCELLED and not (shell.read or "").strip().lower().startswith("n"):
             return shell.pass_over(line, text, UNANSWERED)
         shell.status = 0
+        shell.executed()
         if command.request.output:
             return shell.say(command.request.output, line, text)
         _look(shell, f"{tool_of(words[0])} {words[1].text}", asks=_asks_for_one([word.text for word in words], names))
@@ -220,7 +231,9 @@ def _within(text: str) -> str:
 def _cmd(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
     at = next((at for at, word in enumerate(words) if word.text.lower()[:2] in ("/c", "/k", "/r")), None)
     if at is None:
-        return None if not shell.read else shell.pass_over(line, text, "the commands that it reads are not followed")
+        if shell.read:
+            return shell.pass_over(line, text, "the commands that it reads are not followed")
+        return None
     rest = text[words[at].offset + 2 :]
     shell.start(_within(rest), line)
     return None
@@ -312,8 +325,14 @@ def _ping(shell: Shell, text: str, words: list[Word], _: int) -> Ask | None:
     return waits or asked
 
 
-def _choice(shell: Shell, _: str, __: list[Word], ___: int) -> Ask | None:
-    shell.status = 1  # the first of them, which is yes
+def _choice(shell: Shell, text: str, _: list[Word], __: int) -> Ask | None:
+    """A confirmation is answered with yes (assumed). What is chosen from a menu is not known."""
+    listed = re.search(r"/c(?!s\b)[:\s]*(\w+)", text, re.IGNORECASE)
+    keys = listed[1].upper() if listed else "YN"
+    if len(keys) == 1 or ("Y" in keys and set(keys) <= set("YNCQ")):
+        shell.status = max(keys.find("Y"), 0) + 1
+    else:
+        shell.unsure(shell.unknown("depends on which key is pressed at 'choice', which is not known"))
     return None
 
 
@@ -334,19 +353,19 @@ def _shutdown(shell: Shell, text: str, words: list[Word], line: int) -> Ask | No
         return shell.pass_over(line, text, "that is no node of this cluster")
     if not {"/r", "/g", "/s", "/p"} & set(options):
         return None
-    left = None
+    left, here = None, shell.location(line)
     if node == shell.node:
-        found = doubt.next_change(shell)
         why = f"{node}, where the script runs, shuts down before: nothing from here on is run"
-        left = None if found is None else PassOver(*found, why)
-        shell.end(0)
+        left = doubt.next_change(shell, why)
+        shell.executed()
+        shell.end(0, why)
     stops = shell.enter(Command(text, Tool.NET, OnNode(NodeVerb.STOP, node, FOREVER)), line)
     if {"/r", "/g"} & set(options):
         starts = Command(f"{node} starts again", Tool.NET, OnNode(NodeVerb.START, node, FOREVER))
-        shell.waiting = (Pause(BOOT), shell.enter(starts, line))
+        shell.waiting = (Pause(BOOT), replace(shell.enter(starts, line), location=here))
     if left is not None:
         shell.waiting = (left, *shell.waiting)
-    return stops
+    return replace(stops, location=here)
 
 
 def _taskkill(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
@@ -360,7 +379,7 @@ def _taskkill(shell: Shell, text: str, words: list[Word], line: int) -> Ask | No
         if found is not None:
             resource = shell.surroundings.names.services[found]
             return shell.enter(Command(text, Tool.CLUSTER, OnResource(ResourceVerb.FAIL, resource)), line)
-    return shell.pass_over(line, text, "whose process that is, is not known here")
+    return shell.pass_over(line, text, _unsupported(text, "whose process that is, is not known here"))
 
 
 def _wmic(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
@@ -377,20 +396,20 @@ def _wmic(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     if _is_allowed(shell, text):
         _look(shell, "wmic")
         return None
-    return shell.pass_over(line, text, "what it calls is not modelled")
+    return shell.pass_over(line, text, _unsupported(text, "what it calls is not modelled"))
 
 
 def _schtasks(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     """To switch a task on or off changes nothing by itself."""
     if not _is_allowed(shell, text):
-        return shell.pass_over(line, text, "what a scheduled task does is not followed")
+        return shell.pass_over(line, text, _unsupported(text, "what a scheduled task does is not followed"))
     _look(shell, "schtasks", asks=re.search(r"/query\b.*/tn\b", text, re.IGNORECASE) is not None)
     return None
 
 
 def _netsh(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     if not _is_allowed(shell, text):
-        return shell.pass_over(line, text, "what it does to the network is not modelled")
+        return shell.pass_over(line, text, _unsupported(text, "what it does to the network is not modelled"))
     _look(shell, "netsh")
     return None
 
@@ -404,12 +423,13 @@ def _iisreset(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     if service is not None and not _is_allowed(shell, text):
         return shell.pass_over(line, text, f"{service} is a resource here; 'cluster resource' stops and starts it")
     _look(shell, "iisreset")
+    shell.executed()
     return None
 
 
 def _sqlcmd(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     if not _is_allowed(shell, text):
-        return shell.pass_over(line, text, "what a statement does to the server is not modelled")
+        return shell.pass_over(line, text, _unsupported(text, "what a statement does to the server is not modelled"))
     return None
 
 
@@ -419,7 +439,8 @@ _TAKES = ("ex", "ep", "ve", "w", "in", "if", "of", "o", "ps", "con", "wo")
 
 def _powershell(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
     """`powershell -Command "..."`, `-File x.ps1` and `-EncodedCommand`: the other shell runs it, on this line."""
-    at, code = 0, None
+    at, code, file = 0, None, ""
+    arguments: tuple[str, ...] = ()
     while at < len(words) and code is None:
         option = words[at].text[1:].lower()
         at += 1
@@ -432,15 +453,18 @@ def _powershell(shell: Shell, text: str, words: list[Word], line: int) -> Ask | 
                 return shell.pass_over(
                     line, text, shell.surroundings.missing(words[at].text, shell.disks, shell.node), 1
                 )
-            if given := [word.text for word in words[at + 1 :]]:
-                quoted = [each if each.startswith("-") else "'" + each.replace("'", "''") + "'" for each in given]
-                code = f"& {{ {code}\n}} {' '.join(quoted)}"
+            file, arguments = PureWindowsPath(words[at].text).name, tuple(word.text for word in words[at + 1 :])
+            if arguments:
+                quoted = [each if each.startswith("-") else "'" + each.replace("'", "''") + "'" for each in arguments]
+                code, arguments = f"& {{ {code}\n}} {' '.join(quoted)}", ()
         elif option in ("e", "ec") or option.startswith("en"):
             code = _decoded(words[at].text if at < len(words) else "")
         elif option.startswith(_TAKES):
             at += 1
+    if not file and (code or "").strip() in ("", "-"):
+        return shell.pass_over(line, text, "the commands that it reads are not followed")
     try:
-        shell.run_inside(import_module("failsim.shells.powershell.script"), code or "", line)
+        shell.run_inside(import_module("failsim.shells.powershell.script"), code or "", line, file, arguments)
     except ValueError as problem:
         return shell.pass_over(line, text, " ".join(f"{problem}".split()), 1)
     return None

@@ -7,8 +7,12 @@ from __future__ import annotations
 
 import re
 
+from failsim.history.account import Entry, Location, Status
+from failsim.registry.placeholders import PLACEHOLDER
 from failsim.scenario.command import CANCELLED, UNANSWERED, CompareKeys, QueryKey
-from failsim.shells.batch import commands, doubt, expanding, loops, marks, parsing
+from failsim.scenario.side_effects import is_declared
+from failsim.shells.batch import commands, doubt, expanding, loops, marks, parsing, programs
+from failsim.shells.batch.account import NO_EVIDENCE
 from failsim.shells.batch.parsing import Block, For, If, Joined, Node, Plain
 from failsim.shells.batch.state import (
     CONSOLE,
@@ -29,8 +33,10 @@ from failsim.shells.batch.state import (
     Told,
     Unsure,
     joined_letters,
+    words_of,
 )
-from failsim.shells.machine import NOT_THERE, Answer, Ask, End, Enter, Look, PassOver, Say
+from failsim.shells.machine import NOT_THERE, Answer, Ask, End, Enter, Look, Note, PassOver, Say, nested
+from failsim.shells.reasons import Reason
 from msgspec.structs import replace
 
 MOST_STEPS = 100_000
@@ -43,7 +49,7 @@ MOST_ASKS = 5_000
 _NO_FILE = re.compile(r"[*?]|\d:\d\d:|\d/\d\d?/\d|\A/dev/null")
 """A wildcard, %time% or %date% in the name of a file."""
 
-_NO_ARGUMENTS = "the script was given no arguments; taken as empty"
+_NO_ARGUMENTS = Reason("the script was given no arguments; taken as empty", "pass the script's arguments after '--'")
 
 
 class Batch(Shell):
@@ -51,8 +57,43 @@ class Batch(Shell):
 
     __slots__ = ()
 
+    def program(self, text: str, line: int) -> None:
+        """Start one program for another shell, which has already read its command line."""
+        self.current = Plain(text, line)
+        first = programs.run_program(self, text, line)
+        asks = () if first is None else (first,)
+        if self.current is not None and programs.alters(self, text):
+            asks = (*asks, Note(Entry(Status.UNRESOLVED, Location(line), text, NO_EVIDENCE)))
+        self.current, self.waiting = None, (*asks, *self.waiting)
+
     def resume(self, answer: Answer | None) -> Ask:
-        """Run until the script asks for something. What does nothing without arguments is not known at its end."""
+        """Run until the script asks for something. Before its end come the entries of its account."""
+        if not self.closing:
+            asked = self._declared(self._next(answer))
+            if isinstance(asked, PassOver) and asked.location is not None:
+                self.account.report(asked.location)
+            if not isinstance(asked, End):
+                return asked
+            notes = (self._declared(Note(entry)) for entry in self.account.entries())
+            self.closing = (*notes, replace(asked, accounted=True))
+        first, self.closing = self.closing[0], self.closing[1:]
+        return first
+
+    def _declared(self, asked: Ask) -> Ask:
+        """An unresolved command becomes an assumption if the user has declared it harmless."""
+        if isinstance(asked, PassOver):
+            text, location = asked.text, asked.location or Location(asked.line)
+        elif isinstance(asked, Note) and asked.entry.status is Status.UNRESOLVED:
+            text, location = asked.entry.text, asked.entry.location
+        else:
+            return asked
+        name = next((word for word in words_of(text) if word.lower() != "call"), "")
+        if is_declared(name, self.surroundings.inputs.harmless):
+            return Note(Entry(Status.ASSUMED, location, text, "it is declared harmless"))
+        return asked
+
+    def _next(self, answer: Answer | None) -> Ask:
+        """The next ask. What does nothing without arguments is not known at its end."""
         asked = self._resume(answer)
         if isinstance(asked, Enter):
             self.untold = None
@@ -90,7 +131,7 @@ class Batch(Shell):
             if not isinstance(asked, End) or text is None:
                 return asked
             self.waiting = (asked,)
-            return PassOver(line, text.lines[text.at - 1].strip(), asked.why)
+            return PassOver(line, text.lines[text.at - 1].strip(), asked.why, text.location(line))
         except expanding.LengthError:
             return self.end(255, f"line {self.line} is longer than cmd takes ({expanding.LONGEST:,} characters)")
         except (RecursionError, MemoryError, OverflowError):
@@ -114,6 +155,8 @@ class Batch(Shell):
             case Next(by=by, commands=commands, letters=letters):
                 if by == "&" or (by == "&&") == (self.status == 0):
                     self._in_turn(by, commands, letters)
+                else:
+                    self.skip(f"the command before {by} {'fails' if self.status else 'succeeds'}", *commands)
             case Restore() | Apart():
                 self.put_back(task)
             case Piped(commands=commands, letters=letters, before=before):
@@ -148,9 +191,10 @@ class Batch(Shell):
     def _found(self, asked: QueryKey | CompareKeys, answer: Answer) -> tuple[str, str]:
         """What `reg` says of keys, and where: on a server there may be more than a scenario lists."""
         found = answer.error is None and (isinstance(asked, CompareKeys) or not answer.status)
-        finds, more = self.surroundings.finds(asked, found=found)
+        finds, more = self.surroundings.finds(asked, found=found, node=self.node, output=answer.output)
         about = str(asked.target.key).lower() if isinstance(asked, QueryKey) and asked.name is None else ""
         mark = self.unknown(more, "1", about) if more else ""
+        answer = replace(answer, output=PLACEHOLDER.sub(lambda _: mark, answer.output)) if mark else answer
         if finds is None:
             self.unsure(mark)
         elif finds and not found:
@@ -167,11 +211,12 @@ class Batch(Shell):
         self.stack.append(replace(text, at=text.at + 1))
 
         def expand(line: str) -> str:
-            return expanding.percent(line, self.look, text.arguments, batch=text.batch)
+            return expanding.percent(line, self.look, text.arguments, batch=text.batch, given=text.given)
 
         node, after = parsing.read(text.lines, text.at, expand, text.line)
         self.stack[-1] = replace(text, at=after)
-        if text.batch and not text.prefix and len(text.arguments) == 1 and not text.arguments[0].startswith(":"):
+        self.account.read(text.source, text.at, after, node)
+        if text.batch and not (text.prefix or text.routine or text.given) and len(text.arguments) == 1:
             self._miss_arguments(text, after)
         if node is not parsing.NOTHING:
             self.stack.append(Run(node))
@@ -179,7 +224,8 @@ class Batch(Shell):
     def _miss_arguments(self, text: Text, after: int) -> None:
         """Say, once, that a line needs what the script was not given."""
         for at in range(text.at, min(after, len(text.lines))):
-            told = PassOver(text.line or at + 1, text.lines[at].strip(), _NO_ARGUMENTS)
+            line = text.line or at + 1
+            told = PassOver(line, text.lines[at].strip(), _NO_ARGUMENTS, text.location(line))
             asks = expanding.tests_arguments(text.lines[at]) or expanding.has_default(text.lines[at], text.lines)
             if expanding.needs_arguments(text.lines[at]) and not expanding.has_default(text.lines[at], text.lines):
                 self.waiting = (*self.waiting, told)
@@ -198,7 +244,7 @@ class Batch(Shell):
     def _inner(self, machine: Inner) -> Ask | None:
         """Let the script of another shell go on; all that it does is done by one line of this one."""
         machine.disks = self.disks
-        asked = machine.resume(self.answer)
+        asked = nested(self._in_file(machine.resume(self.answer), machine), self.location(self.inner_line))
         self.disks = machine.disks
         label = self.label(self.inner_line)
         match asked:
@@ -226,6 +272,21 @@ class Batch(Shell):
                 return replace(asked, line=self.inner_line)
         return asked
 
+    def _in_file(self, asked: Ask, machine: Inner) -> Ask:
+        """What the other shell asks for, with the name of the file that it runs."""
+
+        def named(location: Location) -> Location:
+            return replace(location, file=location.file or self.inner_file)
+
+        match asked:
+            case Note(entry=entry):
+                return Note(replace(entry, location=named(entry.location)))
+            case Enter():
+                return replace(asked, location=named(asked.location or Location(machine.reached)))
+            case PassOver():
+                return replace(asked, location=named(asked.location or Location(asked.line)))
+        return asked
+
     # --- commands
 
     def _run(self, node: Node, letters: Letters) -> Ask | None:
@@ -233,7 +294,10 @@ class Batch(Shell):
             case Plain():
                 self.reached = node.line
                 if self._redirect(node, letters):
-                    return commands.run(self, self.expand(node.text, letters), node)
+                    self.current = node
+                    asked = commands.run(self, self.expand(node.text, letters), node)
+                    self.current = None
+                    return asked
                 self.status = 1
             case Block(commands=inner):
                 if self._redirect(node, letters):
@@ -274,6 +338,7 @@ class Batch(Shell):
             if each.handle == 0:
                 self.read = "" if where == NUL else self.content(target)
                 if self.read is None:
+                    self.miss(Reason(f"its input file {target} is not known", "put the file beside the script"), node)
                     return False
             elif each.handle == 2:
                 self.errors = where

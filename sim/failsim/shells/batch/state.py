@@ -7,13 +7,18 @@ the text that they are about; what stands on it by then puts back what it change
 from __future__ import annotations
 
 import re
+from pathlib import PureWindowsPath
 from typing import Any, Protocol, Self
 
+from failsim.history.account import Location
 from failsim.scenario.command import Command, CompareKeys, QueryKey
 from failsim.shells.batch import expanding, marks, variables
-from failsim.shells.batch.parsing import For, Node
+from failsim.shells.batch.account import Account, Source
+from failsim.shells.batch.parsing import BLANK, For, Node, Plain
 from failsim.shells.disks import MOST_TEXT, Disks, Written, text_of
+from failsim.shells.inputs import Inputs
 from failsim.shells.machine import Answer, Ask, End, Enter, Machine, PassOver, Say
+from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 from failsim.shells.surroundings import Surroundings
 from msgspec import Struct
 from msgspec.structs import replace
@@ -36,6 +41,7 @@ class Text(Struct, frozen=True):
 
     `line` None: it is a file; else all of it stands on that line of one. `prefix`: the line from which another file was
     called. `locals`: how many `setlocal` were open before it. `shell`: `exit` ends this, and not only `exit /b`.
+    `file` and `called_at`: as in a `Location`. `given`: `%*`. `routine`: it is a `call :label`.
     """
 
     lines: tuple[str, ...]
@@ -46,6 +52,19 @@ class Text(Struct, frozen=True):
     prefix: str = ""
     batch: bool = True
     shell: bool = False
+    file: str = ""
+    called_at: int = 0
+    given: str = ""
+    routine: bool = False
+
+    @property
+    def source(self) -> Source:
+        """What the account knows this text by."""
+        return Source(self.lines, self.file, self.line)
+
+    def location(self, line: int) -> Location:
+        """Where one of its lines is."""
+        return Location(line, self.file, self.called_at)
 
 
 class Run(Struct, frozen=True):
@@ -159,17 +178,22 @@ class Shell:
 
     `jumps`: how it stood when it last jumped to a line, since it was told something.
     `untold`: it has asked for its arguments, and changed nothing so far. `reached`: the line of the last command.
+    `current`: the command that is being started, until there is evidence for it. `closing`: the last asks.
     """
 
     __slots__ = (
+        "account",
         "answer",
         "answered",
         "asks",
+        "closing",
+        "current",
         "delayed",
         "disks",
         "errors",
         "folders",
         "inner",
+        "inner_file",
         "inner_line",
         "jumps",
         "locals",
@@ -199,9 +223,16 @@ class Shell:
         """`line`: the line of another text on which all of it stands."""
         self.surroundings = surroundings
         self.node = surroundings.node
-        script = Text(lines_of(text), 0, (name,), 0, line, batch=not typed, shell=True)
+        inputs = surroundings.inputs
+        given = "" if typed else " ".join(map(_quoted, inputs.arguments))
+        script = Text(lines_of(text), 0, (name, *words_of(given)), 0, line, batch=not typed, shell=True, given=given)
         self.stack: list[Task] = [script]
-        self.variables: dict[str, tuple[str, str]] = {}
+        self.account = Account()
+        self.account.open(script.source, 0)
+        self.current: Plain | For | None = None
+        self.closing: tuple[Ask, ...] = ()
+        self.inner_file = ""
+        self.variables = {name.lower(): (name.upper(), value) for name, value in inputs.environment.items()}
         self.locals: tuple[tuple[dict[str, tuple[str, str]], bool], ...] = ()
         self.disks = Disks(surroundings.names.nodes)
         self.folders: tuple[str, ...] = ("",)
@@ -225,6 +256,7 @@ class Shell:
         for name in Shell.__slots__:
             setattr(other, name, getattr(self, name))
         other.stack = list(self.stack)
+        other.account = self.account.copy()
         other.inner = None if self.inner is None else self.inner.copy()
         return other
 
@@ -251,17 +283,53 @@ class Shell:
             inner,
             self.waiting,
             self.untold,
+            self.account.key(),
         )
 
     def end(self, status: int, why: str = "") -> Ask:
         """The script is over, perhaps in the middle: what it would have changed after that is said first."""
         from failsim.shells.batch.doubt import next_change  # noqa: PLC0415 - it needs this
 
-        left = next_change(self) if status else None
-        self.stack.clear()
+        left = next_change(self, why) if status else None
+        self.current = None
+        self.fail(why)
+        while self.stack:
+            self._give_up(self.stack.pop(), why, failed=True)
         self.waiting = () if left is None else (End(status, why),)
         self.inner = None
-        return End(status, why) if left is None else PassOver(*left, why)
+        return End(status, why) if left is None else left
+
+    # --- evidence for the account
+
+    def executed(self) -> None:
+        """The current command has had its effect."""
+        command, self.current = self.current, None
+        if command is not None and (text := self.text) is not None:
+            self.account.execute(text.source, command)
+
+    def skip(self, why: str, *nodes: Node | None) -> None:
+        """Known facts keep these commands from running."""
+        if (text := self.text) is not None:
+            self.account.skip(text.source, nodes, why)
+
+    def miss(self, why: str, *nodes: Node | None) -> None:
+        """These commands do not run, and nothing shows that this was meant."""
+        if (text := self.text) is not None:
+            self.account.miss(text.source, nodes, why)
+
+    def fail(self, why: str) -> None:
+        """The whole script ends in a failure."""
+        if self.stack and isinstance(script := self.stack[0], Text):
+            self.account.fail(script.source, why)
+
+    def _give_up(self, task: Task, why: str, *, failed: bool) -> None:
+        """Account for what a task on the stack would still have done."""
+        if isinstance(task, Text):
+            if failed:
+                self.account.abandon(task.source, task.at, why)
+            self.account.jump(task.source, task.at, len(task.lines), why, routine=task.routine)
+        else:
+            (self.miss if failed else self.skip)(why, *_left_of(task))
 
     # --- where it is
 
@@ -275,6 +343,11 @@ class Shell:
         """The line that was read last."""
         text = self.text
         return 1 if text is None else text.at if text.line is None else text.line
+
+    def location(self, line: int) -> Location:
+        """Where a line of the text that runs now is."""
+        text = self.text
+        return Location(line) if text is None else text.location(line)
 
     def label(self, line: int) -> str:
         """How the writes of a command on this line are called."""
@@ -294,12 +367,13 @@ class Shell:
             return self.node
         if folded in variables.ASSUMED:
             value, why = variables.ASSUMED[folded]
-            return marks.assumed(value, self._number(marks.Doubtful(why)))
+            return marks.assumed(value, self._number(marks.Doubtful(Reason(why, supply(name)))))
         known = variables.KNOWN.get(folded)
         scripts = tuple(task.lines for task in self.stack if isinstance(task, Text))
         if known is not None or variables.is_own(folded, scripts) or _NAME.fullmatch(folded) is None:
             return known
-        return marks.nothing(self._number(marks.Doubtful(f"depends on %{name}%, which the script does not set", "")))
+        why = Reason(f"depends on %{name}%, which the script does not set", supply(name))
+        return marks.nothing(self._number(marks.Doubtful(why, "")))
 
     def set(self, name: str, value: str) -> None:
         """Set a variable; without a value it is set no more."""
@@ -337,13 +411,19 @@ class Shell:
         """`endlocal`: the variables are what they were."""
         (self.variables, self.delayed), self.locals = self.locals[-1], self.locals[:-1]
 
-    def unwind(self, *, shell: bool = False) -> Text | None:
+    def unwind(self, why: str, *, shell: bool = False, failed: bool = False, to: int | None = None) -> Text | None:
         """Take off the stack what belongs to the script that runs, and the script; `shell`: to where it was started.
 
-        What it has set locally stays until somebody leaves it.
+        What it has set locally stays until somebody leaves it. `why`: the reason for the commands that are left out.
+        `failed`: they were meant to run. `to`: the line at which the script continues.
         """
+        self.executed()
         while self.stack:
             task = self.stack.pop()
+            if isinstance(task, Text) and to is not None:
+                self.account.jump(task.source, task.at, to, why, routine=task.routine)
+            else:
+                self._give_up(task, why, failed=failed)
             if isinstance(task, Restore | Apart):
                 self.put_back(task)
             elif isinstance(task, Piped | Lines):
@@ -373,11 +453,12 @@ class Shell:
 
     def start(self, text: str, line: int, *, node: str | None = None, answered: bool | None = None) -> None:
         """Another cmd.exe runs this text, which stands on this line; on `node`, if one is named."""
-        if sum(isinstance(task, Text) for task in self.stack) > DEEPEST:
-            raise RecursionError
-        prefix = "" if self.text is None else self.text.prefix
-        self.stack += [self.apart(), Text((text,), 0, ("",), len(self.locals), line, prefix, batch=False, shell=True)]
+        prefix, here = "" if self.text is None else self.text.prefix, self.location(line)
+        self.stack.append(self.apart())
+        started = Text((text,), 0, ("",), len(self.locals), line, prefix, batch=False, shell=True)
+        self.call(replace(started, file=here.file, called_at=here.called_at))
         if node is not None:
+            self.variables = self.variables if node == self.node else {}
             self.node = node
             self.go_to("")
         if answered is not None:
@@ -387,31 +468,43 @@ class Shell:
         """Nobody waits for what is started next. Its number is none that a job of PowerShell has."""
         self.stack.append(replace(self.apart(), job=-line))
 
-    def run_inside(self, other: Any, text: str, line: int) -> None:
-        """Another shell, whose `script` stands in that module, runs a text before this one goes on."""
-        self.inner = other.script(text, replace(self.surroundings, node=self.node), collects=self.out != CONSOLE)
-        self.inner_line = line
+    def run_inside(self, other: Any, text: str, line: int, file: str = "", arguments: tuple[str, ...] = ()) -> None:
+        """Another shell, whose `script` stands in that module, runs a text or a file before this one goes on.
+
+        It inherits the variables whose values are known.
+        """
+        known = {name: value for name, (_, value) in self.variables.items() if not marks.DOUBTFUL.search(value)}
+        inputs = Inputs(arguments, "", known, self.surroundings.inputs.harmless)
+        around = replace(self.surroundings, node=self.node, inputs=inputs)
+        self.inner = other.script(text, around, collects=self.out != CONSOLE)
+        self.inner_line, self.inner_file = line, file
         self.answer = None
+        self.executed()
 
     def call(self, text: Text) -> None:
         """Call a part of the script, or another one."""
         if sum(isinstance(task, Text) for task in self.stack) > DEEPEST:
             raise RecursionError
+        self.executed()
         self.stack.append(text)
+        if not text.routine:
+            self.account.open(text.source, text.called_at)
 
-    def call_file(self, words: list[str], line: int, *, comes_back: bool = True) -> bool:
+    def call_file(self, command: str, line: int, *, comes_back: bool = True) -> bool:
         """Call another batch file that lies beside this one; whether there is one.
 
         Without `call` nothing more is read of the script that starts it.
         """
-        path = words[0].strip('"')
+        words, given = call_words(command)
+        path = marks.plain(words[0]).strip('"') if words else ""
         for each in [path] if path.lower().endswith((".cmd", ".bat")) else [f"{path}.cmd", f"{path}.bat"]:
             content = self.content(each)
             if content is not None:
                 prefix = f"{self.label(line)}, {file_name(each)} "
                 if not comes_back:
-                    self._leave_behind(words[0])
-                self.call(Text(lines_of(content), 0, (each, *words[1:]), len(self.locals), prefix=prefix))
+                    self._leave_behind(path)
+                called = Text(lines_of(content), 0, (each, *words[1:]), len(self.locals), prefix=prefix, given=given)
+                self.call(replace(called, file=PureWindowsPath(each).name, called_at=self.location(line).main_line))
                 return True
         return False
 
@@ -423,14 +516,17 @@ class Shell:
         script = None if at is None else self.stack[at]
         if at is None or not isinstance(script, Text) or not script.batch:
             return
-        left = next_change(self, here=True, in_section=script.arguments[0].startswith(":"))
+        why = f"{started} was started without 'call', and does not come back; 'call {started}' would"
+        left = next_change(self, why, here=True, in_section=script.routine)
+        self._give_up(script, why, failed=True)
         self.stack[at] = replace(script, at=len(script.lines))
         if left is not None:
-            why = f"{started} was started without 'call', and does not come back; 'call {started}' would"
-            self.waiting = (*self.waiting, PassOver(*left, why))
+            self.waiting = (*self.waiting, left)
 
     def each(self, loop: For, rounds: tuple[Letters, ...], letters: Letters) -> None:
         """Run a loop once for each of these."""
+        if not rounds:
+            self.miss(no_rounds(loop), loop.body)
         self.stack.append(Each(loop, rounds, letters))
 
     def collect(self, loop: For, letters: Letters, text: str) -> None:
@@ -438,6 +534,7 @@ class Shell:
         self.stack.append(Lines(loop, letters, Restore(self.out, self.errors, self.read), self.status))
         self.texts += ("",)
         self.out = f"text {len(self.texts) - 1}"
+        self.current = loop
         self.start(text, loop.line)
 
     def take_text(self) -> str:
@@ -471,7 +568,7 @@ class Shell:
 
         held = text_of(self.surroundings.held(name, self.disks, self.node)) if adds else None
         before = held or Written("")
-        written = Written(before.text + marks.plain(text), before.unknown or why(self, text))
+        written = Written(before.text + marks.plain(text), before.unknown or str(why(self, text)))
         self.disks = self.disks.having(name, self.node, written)
 
     def content(self, name: str) -> str | None:
@@ -485,20 +582,65 @@ class Shell:
 
     # --- what it asks for
 
-    def enter(self, command: Command, line: int, always: int | None = None) -> Ask:
+    def enter(self, command: Command, line: int, always: int | None = None) -> Enter:
         """Type a command on the node where the script runs now."""
         asked = command.request if isinstance(command.request, QueryKey | CompareKeys) else None
         self.stack.append(Told(always, asked, line, command.text))
-        return Enter(command, self.label(line), self.node)
+        self.executed()
+        return Enter(command, self.label(line), self.node, location=self.location(line))
 
     def pass_over(self, line: int, text: str, why: str, status: int = 0) -> Ask:
         """A line is not run, and that is said."""
         self.status = status
-        return PassOver(line, text.strip(), why)
+        self.executed()
+        return PassOver(line, text.strip(), why, self.location(line))
 
 
 _NAME = re.compile(r"[a-z_][\w.()-]*")
 """A variable that somebody may have set; `5% or 6%` names none."""
+
+
+def _left_of(task: Task) -> tuple[Node, ...]:
+    """The commands that a task would still run."""
+    match task:
+        case Run(node=node):
+            return (node,)
+        case Next(commands=commands) | Piped(commands=commands):
+            return commands
+        case Each(rounds=()):
+            return ()
+        case Each(loop=loop) | Count(loop=loop) | Lines(loop=loop):
+            return (loop.body,)
+    return ()
+
+
+def no_rounds(loop: For) -> str:
+    """The reason for the commands in a loop that has nothing to go over."""
+    return Reason(f"the loop on line {loop.line} ran zero times", DESCRIBE_INPUT)
+
+
+def supply(variable: str) -> str:
+    """The remedy for a variable whose value is not known."""
+    return f"pass its value with --env {variable.upper()}=VALUE"
+
+
+_WORD = re.compile(rf'(?:"[^"]*"?|[^{re.escape(BLANK)}"])+')
+
+
+def words_of(text: str) -> list[str]:
+    """The words of an argument list, with their quotes."""
+    return _WORD.findall(text)
+
+
+def call_words(command: str) -> tuple[list[str], str]:
+    """The words of a call, and its arguments as they are written."""
+    words = words_of(command)
+    return words, command.partition(words[0])[2].strip() if words else ""
+
+
+def _quoted(argument: str) -> str:
+    """An argument as the user has to type it for cmd.exe."""
+    return f'"{argument}"' if not argument or (re.search(r"[\s&|<>]", argument) and '"' not in argument) else argument
 
 
 def lines_of(text: str) -> tuple[str, ...]:

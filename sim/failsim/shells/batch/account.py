@@ -1,0 +1,218 @@
+"""The interpreter's evidence of what became of each command in the inventory, and the account that results from it.
+
+A command is executed, skipped for a known reason, or missed. One without evidence is unresolved, so whatever the
+interpreter drops makes the result inconclusive. A statement needs new evidence each time that it is read.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+
+from failsim.history.account import Entry, Location, Status
+from failsim.shells.batch.inventory import Inventory, inventory_of, numbers_in, point_of
+from failsim.shells.batch.parsing import For, Node, Plain, commands_in
+from failsim.shells.reasons import Reason, remedy_of
+from msgspec import Struct
+from msgspec.structs import replace
+
+NO_EVIDENCE = "failsim did not run it and cannot tell why"
+ONLY_ROUTINES = Reason("the file only defines routines, and nothing calls them", "add a line that calls the routine")
+
+Reasons = tuple[tuple[int, str, int], ...]
+"""Sets of points, each with its reason and the line of the procedure that led to their file."""
+
+
+class Source(Struct, frozen=True):
+    """A text that cmd.exe runs. `file`: empty for the procedure itself. `line`: all of it stands on that line."""
+
+    lines: tuple[str, ...]
+    file: str = ""
+    line: int | None = None
+
+    @property
+    def inventory(self) -> Inventory:
+        return inventory_of(self.lines)
+
+    def points(self, command: Plain | For) -> int:
+        """The point of a command as the interpreter has read it. Variables may have added commands to its line."""
+        numbers = self.inventory.on_line.get(command.line if self.line is None else 1)
+        return 1 << numbers[min(command.order, len(numbers) - 1)] if numbers else 0
+
+
+class Evidence(Struct, frozen=True):
+    """What became of the points of one source; every field but `called_at` holds sets of points.
+
+    `ahead`: changes that were neither read nor jumped over. `pending`: read, and still without evidence.
+    `reported`: on a line that a `PassOver` has named. `called_at`: the procedure's line that led here last.
+    """
+
+    ahead: int
+    called_at: int = 0
+    pending: int = 0
+    executed: int = 0
+    reported: int = 0
+    skipped: Reasons = ()
+    missed: Reasons = ()
+
+
+class Account:
+    """The evidence for every source that has begun to run and could change something."""
+
+    __slots__ = ("_evidence",)
+
+    def __init__(self, evidence: dict[Source, Evidence] | None = None) -> None:
+        self._evidence = evidence or {}
+
+    def copy(self) -> Account:
+        return Account(dict(self._evidence))
+
+    def key(self) -> object:
+        """What the verdict depends on. Whether a point was executed or skipped decides only about warnings."""
+        debts = (
+            (source.file, source.line or 0, found.ahead, found.pending, _union(found.missed), found.reported)
+            for source, found in self._evidence.items()
+        )
+        return tuple(sorted(debt for debt in debts if any(debt[2:])))
+
+    # --- evidence
+
+    def open(self, source: Source, called_at: int) -> None:
+        """A text begins to run."""
+        if changes := source.inventory.changes:
+            self._evidence[source] = replace(
+                self._evidence.get(source, Evidence(0)), ahead=changes, called_at=called_at
+            )
+
+    def read(self, source: Source, after: int, last: int, node: Node) -> None:
+        """A statement was read from the lines after `after`, up to `last`. Each of its commands now needs evidence."""
+        if (found := self._evidence.get(source)) is None:
+            return
+        inventory = source.inventory
+        points = inventory.between(after, last) & (inventory.changes | inventory.jumps)
+        if not points:
+            return
+        self._evidence[source] = replace(found, ahead=found.ahead & ~points, pending=found.pending | points)
+        counts = Counter(command.line if source.line is None else 1 for command in commands_in(node))
+        for line in range(after + 1, last + 1):
+            if "%" in source.lines[line - 1]:
+                for number in inventory.on_line.get(line, [])[counts[line] :]:
+                    self.skip_points(source, 1 << number, "a variable turns it into a comment")
+
+    def is_pending(self, source: Source, command: Plain | For) -> bool:
+        found = self._evidence.get(source)
+        return found is not None and bool(found.pending & source.points(command))
+
+    def execute(self, source: Source, command: Plain | For) -> None:
+        """A command was modelled, reported on the spot, or found harmless with its actual arguments."""
+        if (found := self._evidence.get(source)) is not None:
+            points = source.points(command)
+            self._evidence[source] = replace(found, pending=found.pending & ~points, executed=found.executed | points)
+
+    def skip(self, source: Source, nodes: Iterable[Node | None], why: str) -> None:
+        """These commands did not run, and would not have run on the real cluster either."""
+        if source in self._evidence:
+            self.skip_points(source, _points(source, (each for node in nodes for each in commands_in(node))), why)
+
+    def skip_points(self, source: Source, points: int, why: str) -> None:
+        found = self._evidence[source]
+        skipped = _with(found.skipped, points, why, found.called_at)
+        self._evidence[source] = replace(found, pending=found.pending & ~points, skipped=skipped)
+
+    def miss(self, source: Source, nodes: Iterable[Node | None], why: str) -> None:
+        """These commands did not run, and nothing shows that this was meant."""
+        if source not in self._evidence:
+            return
+        inventory = source.inventory
+        for command in (each for node in nodes for each in commands_in(node)):
+            points = source.points(command)
+            if point_of(command).kind == "change" or inventory.behind(points) & inventory.changes:
+                self.miss_points(source, points, why)
+            else:
+                self.execute(source, command)
+
+    def miss_points(self, source: Source, points: int, why: str) -> None:
+        if (found := self._evidence.get(source)) is not None:
+            missed = _with(found.missed, points, why, found.called_at)
+            self._evidence[source] = replace(found, pending=found.pending & ~points, missed=missed)
+
+    def jump(self, source: Source, after: int, last: int, why: str, *, routine: bool) -> None:
+        """Execution jumps over the lines after `after`, up to `last`. Only the top level of a file vouches for them."""
+        if (found := self._evidence.get(source)) is not None:
+            inventory = source.inventory
+            over = inventory.between(after, last)
+            skipped = _with(found.skipped, over & inventory.following(after), why, found.called_at)
+            self._evidence[source] = replace(found, ahead=found.ahead & ~(0 if routine else over), skipped=skipped)
+
+    def abandon(self, source: Source, after: int, why: str) -> None:
+        """A failure keeps execution from going on after this line."""
+        self.miss_points(source, source.inventory.following(after) & source.inventory.changes, why)
+
+    def fail(self, source: Source, why: str) -> None:
+        """The script has failed, so the changes that it has not made were not left out on purpose."""
+        if (found := self._evidence.get(source)) is not None:
+            left = (source.inventory.reachable(1) & ~found.executed) | found.pending
+            self.miss_points(source, left & source.inventory.changes, why)
+
+    def report(self, location: Location) -> None:
+        """A `PassOver` has named this line, so the account does not name it again."""
+        for source, found in self._evidence.items():
+            if source.file == location.file and source.line in (None, location.line):
+                line = location.line if source.line is None else 1
+                self._evidence[source] = replace(
+                    found, reported=found.reported | source.inventory.between(line - 1, line)
+                )
+
+    # --- the result
+
+    def entries(self) -> Iterator[Entry]:
+        """The commands that are unresolved or were not reached."""
+        for source, found in self._evidence.items():
+            for number in numbers_in((source.inventory.changes | source.inventory.jumps) & ~found.reported):
+                if (outcome := _outcome(source, found, number)) is not None:
+                    status, why, called_at = outcome
+                    point = source.inventory.points[number]
+                    location = Location(source.line or point.line, source.file, called_at)
+                    yield Entry(status, location, point.text, str(why), remedy_of(why))
+
+
+def _outcome(source: Source, found: Evidence, number: int) -> tuple[Status, str, int] | None:
+    """The status of a point, its reason and the calling line; None if the account need not list it."""
+    inventory, point = source.inventory, 1 << number
+    if (missed := _reason(found.missed, point)) is not None:
+        return Status.UNRESOLVED, *missed
+    if point & (found.pending | found.ahead):
+        return Status.UNRESOLVED, NO_EVIDENCE, found.called_at
+    if point & (found.executed | inventory.jumps):
+        return None
+    if (skipped := _reason(found.skipped, point)) is not None:
+        return Status.NOT_REACHED, *skipped
+    if point & inventory.behind(_union(found.missed) | found.pending):
+        return None  # the jump that leads here is the unresolved command
+    for jumps, why, called_at in found.skipped:
+        if point & inventory.behind(jumps):
+            return Status.NOT_REACHED, why, called_at
+    label = inventory.label_above(inventory.points[number].line)
+    if not label or point & inventory.reachable(1):
+        return Status.NOT_REACHED, "an earlier goto or exit leads past it", found.called_at
+    if not source.file and not inventory.reachable(1) & inventory.changes:
+        return Status.UNRESOLVED, ONLY_ROUTINES, 0
+    return Status.NOT_REACHED, f"nothing calls or jumps to ':{label}'", found.called_at
+
+
+def _points(source: Source, commands: Iterable[Plain | For]) -> int:
+    return sum({source.points(command) for command in commands})
+
+
+def _union(reasons: Reasons) -> int:
+    return sum(points for points, _, _ in reasons)
+
+
+def _with(reasons: Reasons, points: int, why: str, called_at: int) -> Reasons:
+    """The first reason for a point stays."""
+    new = points & ~_union(reasons)
+    return (*reasons, (new, why, called_at)) if new else reasons
+
+
+def _reason(reasons: Reasons, point: int) -> tuple[str, int] | None:
+    return next(((why, called_at) for points, why, called_at in reasons if points & point), None)
