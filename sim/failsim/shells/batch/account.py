@@ -95,26 +95,26 @@ class Account:
         self._evidence[source] = replace(found, ahead=found.ahead & ~points, pending=found.pending | points)
         counts = Counter(command.line if source.line is None else 1 for command in commands_in(node))
         for line in range(after + 1, last + 1):
-            if "%" in source.lines[line - 1]:
+            if line in inventory.unparsed and not counts[line]:
+                self._execute(source, inventory.between(line - 1, line))
+            elif "%" in source.lines[line - 1]:
                 for number in inventory.on_line.get(line, [])[counts[line] :]:
-                    self.skip_points(source, 1 << number, "a variable turns it into a comment")
-
-    def is_pending(self, source: Source, command: Plain | For) -> bool:
-        found = self._evidence.get(source)
-        return found is not None and bool(found.pending & source.points(command))
+                    self._skip(source, 1 << number, "a variable turns it into a comment")
 
     def execute(self, source: Source, command: Plain | For) -> None:
         """A command was modelled, reported on the spot, or found harmless with its actual arguments."""
+        self._execute(source, source.points(command))
+
+    def _execute(self, source: Source, points: int) -> None:
         if (found := self._evidence.get(source)) is not None:
-            points = source.points(command)
             self._evidence[source] = replace(found, pending=found.pending & ~points, executed=found.executed | points)
 
     def skip(self, source: Source, nodes: Iterable[Node | None], why: str) -> None:
         """These commands did not run, and would not have run on the real cluster either."""
         if source in self._evidence:
-            self.skip_points(source, _points(source, (each for node in nodes for each in commands_in(node))), why)
+            self._skip(source, _points(source, (each for node in nodes for each in commands_in(node))), why)
 
-    def skip_points(self, source: Source, points: int, why: str) -> None:
+    def _skip(self, source: Source, points: int, why: str) -> None:
         found = self._evidence[source]
         skipped = _with(found.skipped, points, why, found.called_at)
         self._evidence[source] = replace(found, pending=found.pending & ~points, skipped=skipped)
@@ -168,7 +168,8 @@ class Account:
     def entries(self) -> Iterator[Entry]:
         """The commands that are unresolved or were not reached."""
         for source, found in self._evidence.items():
-            for number in numbers_in((source.inventory.changes | source.inventory.jumps) & ~found.reported):
+            listed = source.inventory.changes | source.inventory.jumps | _union(found.missed)
+            for number in numbers_in(listed & ~found.reported):
                 if (outcome := _outcome(source, found, number)) is not None:
                     status, why, called_at = outcome
                     point = source.inventory.points[number]

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from failsim.history.account import Entry, Status
 from failsim.shells.batch import arithmetic, doubt, expanding, loops, marks, variables
 from failsim.shells.batch.filters import missing
-from failsim.shells.batch.parsing import BLANK, For, If, Plain, Test, label_of
+from failsim.shells.batch.parsing import BLANK, If, Plain, Test, label_of
 from failsim.shells.batch.programs import run_program
 from failsim.shells.batch.state import (
     CONSOLE,
@@ -39,16 +39,9 @@ def run(shell: Shell, text: str, node: Plain) -> Ask | None:
     """Run one command, whose text has all its variables."""
     text = text.lstrip(f"{BLANK}@")
     asked = _run(shell, text, node) if text.strip() else None
-    if shell.current is not None and _is_harmless(shell, text, shell.current):
-        shell.executed()
+    if shell.current is not None:
+        shell.without_effect(harmless=not doubt.alters(shell, text.strip()))
     return asked
-
-
-def _is_harmless(shell: Shell, text: str, command: Plain | For) -> bool:
-    """Whether a command that needs evidence turns out to be harmless with its actual arguments."""
-    script = shell.text
-    needs_evidence = script is None or shell.account.is_pending(script.source, command)
-    return needs_evidence and not doubt.alters(shell, text.strip())
 
 
 def _run(shell: Shell, text: str, node: Plain) -> Ask | None:

@@ -43,6 +43,7 @@ class Inventory:
     """The points of one text. `changes` and `jumps` are sets of points; `on_line` numbers the points of each line.
 
     `stops`: the lines after which execution never continues with the next line. Lines count from 1.
+    `unparsed`: the lines that can be parsed only after their variables are expanded, if at all.
     """
 
     def __init__(self, lines: tuple[str, ...]) -> None:
@@ -50,6 +51,7 @@ class Inventory:
         self.points: list[Point] = []
         self.on_line: dict[int, list[int]] = {}
         self.stops: set[int] = set()
+        self.unparsed: set[int] = set()
         self.labels = {line: label_of(text) for line, text in enumerate(lines, 1) if _LABEL.match(text)}
         at = 0
         while at < len(lines):
@@ -64,6 +66,7 @@ class Inventory:
             node, after = read(self.lines, at, _protected)
         except (UnexpectedError, RecursionError):
             self._add(Point(at + 1, self.lines[at].strip(), "change"))
+            self.unparsed.add(at + 1)
             return at + 1
         for command in commands_in(node):
             self._add(point_of(command))

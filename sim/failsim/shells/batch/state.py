@@ -13,7 +13,7 @@ from typing import Any, Protocol, Self
 from failsim.history.account import Location
 from failsim.scenario.command import Command, CompareKeys, QueryKey
 from failsim.shells.batch import expanding, marks, variables
-from failsim.shells.batch.account import Account, Source
+from failsim.shells.batch.account import NO_EVIDENCE, Account, Source
 from failsim.shells.batch.parsing import BLANK, For, Node, Plain
 from failsim.shells.disks import MOST_TEXT, Disks, Written, text_of
 from failsim.shells.inputs import Inputs
@@ -306,6 +306,12 @@ class Shell:
         command, self.current = self.current, None
         if command is not None and (text := self.text) is not None:
             self.account.execute(text.source, command)
+
+    def without_effect(self, *, harmless: bool) -> None:
+        """The current command has ended and nothing was modelled, which is right only if it is harmless."""
+        if not harmless and self.current is not None and (text := self.text) is not None:
+            self.account.miss_points(text.source, text.source.points(self.current), NO_EVIDENCE)
+        self.executed()
 
     def skip(self, why: str, *nodes: Node | None) -> None:
         """Known facts keep these commands from running."""
