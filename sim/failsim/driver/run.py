@@ -17,6 +17,7 @@ from failsim.driver.ground import Ground
 from failsim.driver.interpreter import INTERPRETER
 from failsim.driver.playing import Playing
 from failsim.driver.rest import at_rest
+from failsim.driver.scripts import RunScript
 from failsim.driver.steps import RunStep, TakeUp
 from failsim.driver.world import World
 from failsim.history import events
@@ -24,6 +25,7 @@ from failsim.history.events import FORMAT, AnyEvent
 from failsim.history.ledger import Ledger
 from failsim.registry import KeyTree, physical
 from failsim.scenario.model import After, App, At, Do, Fault, Scenario, Script, Step
+from failsim.shells.machine import Pause
 from msgspec.structs import asdict, replace
 
 QUIET = 60_000_000
@@ -102,10 +104,28 @@ class Run:
         """Let the next thing happen; False where nothing does any more before the end."""
         if self.world.step(self.ends_at()):
             return True
-        if self.until is not None or self.overtime or at_rest(self.world):
+        if self.until is not None:
+            return False
+        if self._wait_for_scripts():
+            return True
+        if self.overtime or at_rest(self.world):
             return False
         self.overtime = True
         return self.world.step(self.ends_at())
+
+    def _wait_for_scripts(self) -> bool:
+        """Postpone the end for a script that sleeps or is between two commands; False: there is none.
+
+        Its shell ends a script that loops forever.
+        """
+        world = self.world
+        operations = (flight.running.operation for flight in world.clock.flights if not flight.parked)
+        asks = [world.scripts[each.index].ask for each in operations if isinstance(each, RunScript)]
+        if not asks or self._ends is None:
+            return False
+        longest = max(PATIENCE, *(ask.length if isinstance(ask, Pause) else 0 for ask in asks))
+        self._ends, self.overtime = (self._ends[0], self._ends[1] + longest + PATIENCE * self.overtime), False
+        return True
 
     def finish(self) -> tuple[AnyEvent, ...]:
         """Run to the end; the whole history."""

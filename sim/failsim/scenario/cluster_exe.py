@@ -12,6 +12,7 @@ from enum import Enum
 
 import msgspec
 from failsim.cluster.database import COMMON, GROUP_COMMON, LIMITS, PRIVATE
+from failsim.cluster.generation import SECOND
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.setup import (
     AddDependency,
@@ -141,8 +142,6 @@ UNMODELLED = {
 }
 """What is documented and not modelled, and what is possible instead."""
 
-SECOND = 1_000_000
-
 MOVE_WAIT = 20 * SECOND
 """`/moveto` without `/wait` waits so long (TechNet cc783967; fact 119)."""
 
@@ -165,9 +164,7 @@ def parse(words: Sequence[Word], names: Names) -> Request:
     """What a line after `cluster` asks for. Raises CommandError."""
     if not words or words[-1].text.lower() in ("/?", "/help"):
         return Nothing("CLUSTER [/CLUSTER:]cluster-name RESOURCE | GROUP | NODE | /option")
-    rest = list(words)
-    if len(rest) > 1 and not _is_object(rest[0]) and (_is_object(rest[1]) or _is_switch(rest[1], "cluster")):
-        rest.pop(0)  # `cluster [/cluster:]NAME ...`: there is one cluster, whatever it is called
+    rest = list(words if cluster_of(words) is None else words[1:])
     if rest and rest[0].text.startswith("/"):
         switches, arguments = _switches(rest, "cluster")
         if arguments:
@@ -201,6 +198,13 @@ def parse(words: Sequence[Word], names: Names) -> Request:
     if kind == "group":
         return _group(name, switches, arguments, wait, names)
     return _node(name, switches, arguments, wait, names)
+
+
+def cluster_of(words: Sequence[Word]) -> str | None:
+    """The name in `cluster [/cluster:]NAME ...`; None: the line has none."""
+    if len(words) > 1 and not _is_object(words[0]) and (_is_object(words[1]) or _is_switch(words[1], "cluster")):
+        return words[0].text.rpartition(":")[2]
+    return None
 
 
 _LISTS_ONLY = re.compile(r"/(?:stat(?:us)?|list\w*|prop(?:erties)?|priv(?:properties)?)(?::\w+)?\Z", re.IGNORECASE)

@@ -157,13 +157,13 @@ _CLUSTER = (
     of_cluster("Get-ClusterParameter", "InputObject Name", "", "Name"),
 )
 
-SERVICE = "Name|ServiceName +DisplayName +Include +Exclude +InputObject"
+SERVICE = "Name|ServiceName +DisplayName +InputObject"
 """The parameters that select services."""
 
 _OTHER = (
-    cmdlet("Start-Service", SERVICE, "PassThru +Confirm", "Name", others=""),
-    cmdlet("Stop-Service", SERVICE, "Force PassThru NoWait +Confirm", "Name", others=""),
-    cmdlet("Restart-Service", SERVICE, "Force PassThru +Confirm", "Name", others=""),
+    cmdlet("Start-Service", SERVICE, "PassThru +Confirm", "Name", others="Include Exclude"),
+    cmdlet("Stop-Service", SERVICE, "Force PassThru NoWait +Confirm", "Name", others="Include Exclude"),
+    cmdlet("Restart-Service", SERVICE, "Force PassThru +Confirm", "Name", others="Include Exclude"),
     cmdlet("Get-EventLog", "LogName ComputerName Newest", "", "LogName"),
     cmdlet("Sort-Object", "Property", "", "Property"),
 )

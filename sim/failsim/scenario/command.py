@@ -458,9 +458,22 @@ Request = (
 )
 
 
+class Shutdown(msgspec.Struct, frozen=True):
+    """How a machine shuts down: after `delay`. `waits`: the command returns only when that, or the restart, is over."""
+
+    restarts: bool
+    delay: int = 0
+    waits: bool = False
+
+
 class Command(msgspec.Struct, frozen=True):
-    """One typed line: its text as typed, the tool it calls and what it asks for."""
+    """One typed line: its text as typed, the tool it calls and what it asks for.
+
+    `cluster`: the cluster that it names, if any. `shutdown`: it stops a node by shutting its machine down.
+    """
 
     text: str
     shell: Shell
     request: Request
+    cluster: str = ""
+    shutdown: Shutdown | None = None

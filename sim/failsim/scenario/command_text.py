@@ -15,6 +15,7 @@ from failsim.scenario.cmdlets import FOLLOWED, PLAIN_ALIASES
 from failsim.scenario.command import Command, Request, Shell
 from failsim.scenario.not_here import INSTEAD
 from failsim.scenario.words import (
+    HERE,
     CommandError,
     Files,
     MoreError,
@@ -31,6 +32,7 @@ from failsim.scenario.words import (
 from msgspec.structs import replace
 
 __all__ = [
+    "HERE",
     "CommandError",
     "Files",
     "Names",
@@ -72,9 +74,8 @@ def parse_command(text: str, names: Names, files: Files, view: int = 64, *, answ
         if find(first.text.rstrip(";"), known) is None:
             nearest = _instead(tool, [*PROGRAMS, *FOLLOWED])
             raise MoreError(f"unknown command {show(first.text)}{nearest}")
-    return Command(
-        text, Shell.POWERSHELL, _with_nodes(text, powershell.parse(text, names, view, answered=answered), names)
-    )
+    request = _with_nodes(text, powershell.parse(text, names, view, answered=answered), names)
+    return Command(text, Shell.POWERSHELL, request, powershell.cluster_of(text))
 
 
 _BEGINS = re.compile(r'\s*(?:&\s+)?(?:"([^"]+)"|(\S+))')
@@ -113,7 +114,8 @@ def program(
             request = sc_exe.parse(rest, names)
         case _:
             request = regedit_exe.parse(rest, files, view)
-    return Command(text, PROGRAMS[tool], _with_nodes(text, request, names))
+    cluster = cluster_exe.cluster_of(rest) if tool == "cluster" else None
+    return Command(text, PROGRAMS[tool], _with_nodes(text, request, names), cluster or "")
 
 
 _OUTPUT = re.compile(r"[12]?>>?(?P<to>.*)")
@@ -136,10 +138,6 @@ def _without_output(words: Sequence[Word]) -> list[Word]:
 def tool_of(word: Word) -> str:
     r"""What is called, in small letters: `reg` of `C:\Windows\System32\REG.EXE`."""
     return word.text.lower().replace("/", "\\").rpartition("\\")[2].removesuffix(".exe")
-
-
-HERE = (".", "localhost", "127.0.0.1", "::1")
-"""Names of the machine on which one types."""
 
 
 def _with_nodes(text: str, request: Request, names: Names) -> Request:

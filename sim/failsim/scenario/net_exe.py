@@ -5,13 +5,12 @@ They are about the cluster service, or about a clustered service behind the clus
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 
 from failsim.scenario.command import NodeVerb, Nothing, OnNode, OnService, Request, ServiceVerb
-from failsim.scenario.words import Code, CommandError, Names, Word, find, hint, show
+from failsim.scenario.services import CLUSTER_SERVICE, clustered, unknown_service
+from failsim.scenario.words import Code, CommandError, Names, Word, hint, show
 
-CLUSTER_SERVICE = ("clussvc", "cluster service")
 SURE = ("/y", "/yes")
 """`net stop SERVICE /y`: nobody is asked here anyway."""
 
@@ -54,29 +53,7 @@ def on_service(verb: ServiceVerb, service: Word, names: Names) -> Request:
             right = "'net stop clussvc' and 'net start clussvc' would be"
             raise CommandError(f"the cluster service leaves and joins in two steps; {right}", service.offset)
         return OnNode(NodeVerb(verb.value), None)
-    found = find(service.text, names.services) or next(
-        (each for each in names.services if _plain(each) == _plain(service.text)), None
-    )
+    found = clustered(service.text, names)
     if found is None:
-        known = (CLUSTER_SERVICE[0], *names.services)
-        problem = f"unknown service {show(service.text)}{hint(service.text, known)}"
-        raise CommandError(problem, service.offset, Code.UNCLUSTERED_SERVICE)
+        raise unknown_service(service, names)
     return OnService(names.services[found], verb)
-
-
-SHOWN = {"print spooler": "spooler", "distributed transaction coordinator": "msdtc", "message queuing": "msmq"}
-"""Services by the names that Windows shows (general knowledge)."""
-
-_OF_SQL = re.compile(r"sql server( agent)? \((.+)\)")
-
-
-def _plain(name: str) -> str:
-    """One name for a service, whichever of its two is given: `mssql$crm` for `SQL Server (CRM)`."""
-    folded = name.lower()
-    sql = _OF_SQL.fullmatch(folded)
-    if sql is None:
-        return SHOWN.get(folded, folded)
-    agent, instance = sql.groups()
-    if instance == "mssqlserver":
-        return "sqlserveragent" if agent else instance
-    return f"{'sqlagent' if agent else 'mssql'}${instance}"

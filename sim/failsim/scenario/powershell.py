@@ -16,6 +16,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from failsim.cluster.database import PRIVATE
+from failsim.cluster.generation import SECOND
 from failsim.cluster.setup import (
     AddDependency,
     ChangeGroup,
@@ -88,9 +89,6 @@ from failsim.scenario.words import (
 )
 from msgspec import Struct
 from msgspec.structs import replace
-
-SECOND = 1_000_000
-
 
 _CRYPTO = "keys of cryptographic providers are not modelled; -RegistryCheckpoint registers a registry key"
 UNMODELLED: dict[str, dict[str, str]] = {
@@ -209,6 +207,18 @@ def parse(line: str, names: Names, view: int, *, answered: bool = True) -> Reque
     if name.split("-")[1] not in REQUESTS:
         return _registry(name, given, view, answered=answered)
     return request_of(name, given, names)
+
+
+def cluster_of(line: str) -> str:
+    """The cluster that a line names which `parse` has accepted; empty: none. Raises MoreError for several."""
+    if "cluster" not in line.lower() or not re.search(r"\W-c|quorum", line, re.IGNORECASE):
+        return ""
+    found = _PROPERTY_OF.match(line)
+    calls = (call for call in _pipeline(found["inner"] if found else line) if find(call.name.text, FOLLOWED))
+    clusters = {word.text.lower(): word.text for call in calls if (word := _given(call).get("Cluster"))}
+    if len(clusters) > 1:
+        raise MoreError("the line names more than one cluster")
+    return next(iter(clusters.values()), "")
 
 
 REQUESTS = (
@@ -474,8 +484,8 @@ def _property_of(line: str, names: Names) -> Request:
     if call.name.text.lower() not in ("get-clusternode", "get-cluster"):
         nearest = hint(call.name.text, ("Get-ClusterNode", "Get-Cluster"))
         raise CommandError(f"{show(call.name.text)} has no properties here{nearest}", call.name.offset)
-    if len(inner) > 1:
-        raise MoreError("what stands here is worked out by PowerShell", inner[1].name.offset)
+    if len(inner) > 1 or (call.name.text.lower() == "get-cluster" and call.arguments):
+        raise MoreError("what stands here is worked out by PowerShell", call.name.offset)
     if call.name.text.lower() == "get-clusternode":
         node = named(_required("Get-ClusterNode", _given(call), "Name"), names.nodes, "node")
     known = CLUSTER_PROPERTIES if node is None else NODE_PROPERTIES
@@ -528,6 +538,9 @@ def _checkpoint(name: str, verb: str, given: Given, names: Names) -> Request:
     resource = named(_required(name, given, "ResourceName"), names.resources, "resource")
     if verb == "Add":
         return AddCheckpoints(resource, (_required(name, given, "RegistryCheckpoint").text,))
+    if "CheckpointName" in given and any(mark in given["CheckpointName"].text for mark in "*?"):
+        problem = "a wildcard in -CheckpointName is not modelled; pipe Get-ClusterCheckpoint into this cmdlet"
+        raise CommandError(problem, given["CheckpointName"].offset, Code.NOT_MODELLED)
     return RemoveCheckpoints(resource, (given["CheckpointName"].text,) if "CheckpointName" in given else ())
 
 

@@ -28,7 +28,6 @@ class Code(StrEnum):
     INVALID = "invalid"
     NOT_MODELLED = "not-modelled"  # a valid command that would succeed on Windows
     OTHER_HIVE = "other-hive"  # a key outside HKEY_LOCAL_MACHINE
-    OTHER_CLUSTER = "other-cluster"
     UNKNOWN_NAME = "unknown-name"  # of a node, a group or a resource
     CORE_OBJECT = "core-object"  # a group or resource that every cluster has, but the scenario does not list
     UNCLUSTERED_SERVICE = "unclustered-service"  # a service that certainly belongs to no resource
@@ -64,10 +63,15 @@ class Word(msgspec.Struct, frozen=True):
     bare: bool = True
 
 
+HERE = (".", "localhost", "127.0.0.1", "::1")
+"""Names of the machine on which one types."""
+
+
 class Names(msgspec.Struct, frozen=True):
     """What a cluster has, for commands that name it; `services` maps a service's name to its resource.
 
-    `networks`: the computer names that it gives to its groups.
+    `networks`: the computer names that it gives to its groups. `cluster`: its own name, if that is known.
+    `running`: the resources that run a service, each with whether the name of that service is known.
     """
 
     nodes: tuple[str, ...]
@@ -75,6 +79,8 @@ class Names(msgspec.Struct, frozen=True):
     resources: tuple[str, ...]
     services: dict[str, str] = {}
     networks: tuple[str, ...] = ()
+    cluster: str = ""
+    running: dict[str, bool] = {}
 
     def __hash__(self) -> int:
         return hash((self.nodes, self.groups, self.resources, self.networks))

@@ -10,6 +10,7 @@ from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, physical, read_
 from failsim.registry.placeholders import PLACEHOLDER, is_placeholder
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.scenario.command import CompareKeys, QueryKey
+from failsim.scenario.services import running_services
 from failsim.scenario.words import CommandError, Files, Names, show
 from failsim.shells.described import HIDDEN_DATA, Described
 from failsim.shells.disks import Beside, Content, Disks, Written, bytes_of
@@ -181,4 +182,5 @@ def names_of(plan: ClusterPlan) -> Names:
     services = {}
     for name in plan.resources:
         services[plan.service_name(name)] = name
-    return Names(plan.nodes, tuple(plan.groups), tuple(plan.resources), services, tuple(plan.network_names))
+    named = (plan.nodes, tuple(plan.groups), tuple(plan.resources), services, tuple(plan.network_names))
+    return Names(*named, plan.name, running_services(plan))

@@ -8,8 +8,10 @@ from __future__ import annotations
 from typing import Any
 
 from failsim.registry import KeyPath, Type, Value
+from failsim.registry.placeholders import is_placeholder
 from failsim.scenario.powershell import TYPES
 from failsim.shells import machine
+from failsim.shells.described import HIDDEN_DATA
 from failsim.shells.powershell import members, operators
 from failsim.shells.powershell.frames import Stage
 from failsim.shells.powershell.values import (
@@ -26,8 +28,9 @@ from failsim.shells.powershell.values import (
     each,
     text_of,
 )
+from failsim.shells.reasons import Reason, remedy_of
 from failsim.shells.surroundings import Surroundings
-from failsim.shells.windows import ENVIRONMENT, not_listed
+from failsim.shells.windows import ENVIRONMENT
 
 KINDS = {name.lower(): kind for name, kind in TYPES.items()}
 NAMES = {kind: name for name, kind in TYPES.items()}
@@ -38,6 +41,8 @@ NAMES = {kind: name for name, kind in TYPES.items()}
 
 def data(value: Value) -> Any:
     """A registry value as PowerShell has it; a text with variables of the system has them filled in."""
+    if is_placeholder(value):
+        return Unknown(HIDDEN_DATA)
     plain = value.plain()
     match value.type:
         case Type.DWORD:
@@ -68,7 +73,7 @@ def key_thing(found: machine.Thing, around: Surroundings, node: str | None = Non
     full = f"HKEY_LOCAL_MACHINE\\{path}" if path else "HKEY_LOCAL_MACHINE"
     parent, _, name = full.rpartition("\\")
     place = KeyPath.parse(path)
-    more = not_listed(place) if around.has_more(place) else ""
+    more = around.described().reason(place) if around.has_more(place) else ""
 
     def all_of(what: Any) -> Any:
         return Unknown(more) if more else what
@@ -86,7 +91,7 @@ def key_thing(found: machine.Thing, around: Surroundings, node: str | None = Non
         ("*kinds", Table((each_name, NAMES.get(value.type, "Unknown")) for each_name, value in held.items())),
         ("*raw", Table((each_name, _unexpanded(value)) for each_name, value in held.items())),
         ("*keys", all_of(Array(found.properties["Keys"], "string"))),
-        *([(members.MORE, path)] if more else []),
+        *([(members.MORE, Reason(path, remedy_of(more)))] if more else []),
         (members.NODE, node),
         ("Handle", Thing("Microsoft.Win32.SafeHandles.SafeRegistryHandle", ((members.NODE, node),), full)),
     )
@@ -112,7 +117,7 @@ def values_thing(found: machine.Thing, around: Surroundings, names: list[str]) -
     key = key_thing(found, around)
     places = [(name, key.get(name)) for name in ("PSPath", "PSParentPath", "PSChildName")]
     drive = [("PSDrive", "HKLM"), ("PSProvider", "Microsoft.PowerShell.Core\\Registry")]
-    more = [(members.MORE, key.text)] if key.has(members.MORE) else []
+    more = [(members.MORE, Reason(text_of(key), remedy_of(key.get(members.MORE))))] if key.has(members.MORE) else []
     return Thing(CUSTOM, [*((name, data(value)) for name, value in wanted), *places, *drive, *more])
 
 

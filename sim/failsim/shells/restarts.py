@@ -1,0 +1,100 @@
+"""A node that is shut down or restarted while the script continues.
+
+`shutdown /m` and `Restart-Computer` without `-Wait` return at once (their pages). The node leaves the cluster and returns
+while the script sleeps, or after it has ended. A change made in between is unresolved: its order is not known.
+
+Assumed:  the node leaves gracefully and is away for `BOOT`. Only the script's sleeps count toward that time. Someone who
+          follows a ticket, or types the next step of a scenario, waits until the node is back.
+"""
+
+from __future__ import annotations
+
+from failsim.cluster.generation import SECOND
+from failsim.history.account import Entry, Location, Status
+from failsim.registry import Win32
+from failsim.scenario.command import NodeVerb, OnNode
+from failsim.shells.harmless import only_reads
+from failsim.shells.machine import Answer, Ask, End, Enter, Look, Note, PassOver, Pause
+from msgspec import Struct
+from msgspec.structs import replace
+
+BOOT = 120 * SECOND
+PATIENCE = 60 * SECOND
+"""The longest delay of a shutdown that someone who follows a ticket waits for."""
+
+_REMEDY = "wait for the node first, for example with 'Restart-Computer -Wait'"
+
+
+class _Due(Struct, frozen=True):
+    """A command that is entered once the script has slept for `after` more; None: the node is down for good."""
+
+    after: int
+    node: str
+    enter: Enter | None
+    leaves: bool = False
+
+
+class Restarts(Struct, frozen=True):
+    """The restarts in progress. `by_hand`: a person types the commands."""
+
+    by_hand: bool = False
+    due: tuple[_Due, ...] = ()
+
+    def rewrite(self, asked: Ask, line: int) -> tuple[Restarts, tuple[Ask | Answer, ...]]:
+        """The next state, and what takes the place of an ask (see `failsim.shells.rewriting`)."""
+        if isinstance(asked, Enter) and asked.command.shutdown is not None:
+            return self._begin(replace(asked, location=asked.location or Location(line)))
+        if not self.due:
+            return self, (asked,)
+        match asked:
+            case Pause(length=length):
+                return self._sleep(length)
+            case End():
+                return replace(self, due=()), (*self._finish(), asked)
+            case Look(node=str(node)) if self._is_away(node):
+                error = Win32.RPC_S_SERVER_UNAVAILABLE
+                return self, (Answer(1, error.title, error.text),)
+            case Enter(command=command, location=location) if not only_reads(command):
+                why = f"it may run before, while or after {self.due[0].node} shuts down: nothing has waited for that"
+                return self, (PassOver(line, command.text, why, location, _REMEDY), asked)
+        return self, (asked,)
+
+    def _begin(self, asked: Enter) -> tuple[Restarts, tuple[Ask | Answer, ...]]:
+        command, request, shutdown = asked.command, asked.command.request, asked.command.shutdown
+        assert shutdown is not None
+        assert asked.location is not None
+        assert isinstance(request, OnNode)
+        assert request.node is not None
+        start = replace(command, text=f"{request.node} starts again", request=replace(request, verb=NodeVerb.START))
+        back = _Due(shutdown.delay + BOOT, request.node, replace(asked, command=start) if shutdown.restarts else None)
+        due = (*self.due, _Due(shutdown.delay, request.node, asked, leaves=True), back)
+        begun = replace(self, due=tuple(sorted(due, key=lambda each: each.after)))
+        why = f"{request.node} is assumed to be back after 2 minutes, before any later step that is typed by hand"
+        notes = (Note(Entry(Status.ASSUMED, asked.location, command.text, why)),) if shutdown.restarts else ()
+        if shutdown.waits or (self.by_hand and shutdown.delay <= PATIENCE):
+            return replace(self, due=()), (*notes, *begun._finish())
+        return begun, (*notes, Answer())
+
+    def _is_away(self, node: str) -> bool:
+        mine = [each for each in self.due if each.node == node]
+        return bool(mine) and not mine[0].leaves
+
+    def _sleep(self, length: int) -> tuple[Restarts, tuple[Ask | Answer, ...]]:
+        """A sleep, split by the commands that come due in it."""
+        asks, slept = _entered([each for each in self.due if each.after <= length], 0)
+        later = tuple(replace(each, after=each.after - length) for each in self.due if each.after > length)
+        return replace(self, due=later), (*asks, Pause(length - slept) if length > slept else Answer())
+
+    def _finish(self) -> list[Ask]:
+        """All that is still to come. Nothing else happens before the first node leaves, so that delay is skipped."""
+        return _entered(list(self.due), self.due[0].after if self.due[0].leaves else 0)[0]
+
+
+def _entered(due: list[_Due], now: int) -> tuple[list[Ask], int]:
+    """The commands with the pauses between them, and the time of the last."""
+    asks: list[Ask] = []
+    for each in due:
+        if each.enter is not None:
+            asks += [Pause(each.after - now), each.enter] if each.after > now else [each.enter]
+            now = each.after
+    return asks, now

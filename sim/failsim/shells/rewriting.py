@@ -1,0 +1,67 @@
+"""Rules that apply to the commands of every shell: restarts that do not wait, and commands to another cluster.
+
+A rule replaces one ask by a sequence. The script gets the answer to the last ask of it, or the `Answer` that ends it.
+"""
+
+from __future__ import annotations
+
+from failsim.scenario.words import Names
+from failsim.shells.addressing import Addressing
+from failsim.shells.machine import Answer, Ask, Machine
+from failsim.shells.restarts import Restarts
+
+
+class Rewritten:
+    """A script whose asks pass through the rules. `pending`: the rest of the current sequence."""
+
+    __slots__ = ("addressing", "disks", "machine", "names", "pending", "restarts")
+
+    def __init__(self, machine: Machine, names: Names, *, by_hand: bool = False) -> None:
+        """`by_hand`: a person types the commands, one after the other."""
+        self.machine = machine
+        self.names = names
+        self.disks = machine.disks
+        self.addressing = Addressing()
+        self.restarts = Restarts(by_hand)
+        self.pending: tuple[Ask | Answer, ...] = ()
+
+    @property
+    def reached(self) -> int:
+        """The line that runs now."""
+        return self.machine.reached
+
+    def resume(self, answer: Answer | None) -> Ask:
+        """Continue until the script or a rule asks for something."""
+        while True:
+            if not self.pending:
+                self.machine.disks = self.disks
+                asked = self.machine.resume(answer)
+                self.disks = self.machine.disks
+                self.pending = self._rewritten(asked)
+            first, self.pending = self.pending[0], self.pending[1:]
+            if not isinstance(first, Answer):
+                return first
+            answer = first
+
+    def _rewritten(self, asked: Ask) -> tuple[Ask | Answer, ...]:
+        line = self.machine.reached
+        self.addressing, (*before, last) = self.addressing.rewrite(asked, line, self.names)
+        if isinstance(last, Answer):
+            return (*before, last)
+        self.restarts, after = self.restarts.rewrite(last, line)
+        return (*before, *after)
+
+    def follow(self, before: Machine) -> None:
+        """Begin where another script has ended."""
+        self.machine.follow(before.machine if isinstance(before, Rewritten) else before)
+
+    def copy(self) -> Rewritten:
+        """The same script at the same point."""
+        other = Rewritten(self.machine.copy(), self.names)
+        other.disks, other.pending = self.disks, self.pending
+        other.addressing, other.restarts = self.addressing, self.restarts
+        return other
+
+    def key(self) -> object:
+        """All that its future depends on."""
+        return self.addressing, self.restarts, self.pending, self.machine.key()
