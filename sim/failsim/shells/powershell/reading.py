@@ -453,7 +453,7 @@ class Reader(Declarations):
                 self.blank()
             self.at = back
             if re.search("[3-6*]>&1", self.text[start:back]):  # only a command can merge these streams
-                block = "block", begin, ("script", begin, [], {}, [value], ()), self.text[begin:start]
+                block: Node = "block", begin, ("script", begin, [], {}, [value], ()), self.text[begin:start]
                 return "command", begin, ".", block, [], back
             return value
         value = as_target(value)
