@@ -1,0 +1,152 @@
+"""The registry provider on a cluster: wildcards, failed edits, Windows' own keys, and other drives."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from failsim import loads, run, runbook
+
+CLUSTER = loads(r"""
+scenario: One service
+cluster:
+  profile: wsfc
+  nodes: [NODE1, NODE2]
+  groups:
+    G:
+      resources:
+        App: {checkpoints: ['SOFTWARE\Contoso\App']}
+registry:
+  all:
+    HKLM\SOFTWARE\Contoso\App: {Port: 80, LegacyMode: 1, Arg1: x}
+    HKLM\SOFTWARE\Contoso\App\Log: {Level: 1}
+    HKLM\SOFTWARE\Contoso\App\Tls: {Level: 2}
+    HKLM\SOFTWARE\Contoso\App\Tls\Deep: {Level: 3}
+    HKLM\SOFTWARE\Contoso\App\[T]ls: {Level: 4}
+    HKLM\SYSTEM\CurrentControlSet\Services\App\Parameters\One: {Level: 5}
+""")
+APP = r"HKLM:\SOFTWARE\Contoso\App"
+CONTROL = r"HKLM:\SYSTEM\CurrentControlSet\Control"
+
+
+def checked(text: str, file: str = "a.ps1") -> Any:
+    return run(runbook(file, CLUSTER, text=text.replace("APP", APP).replace("CONTROL", CONTROL))).verdict
+
+
+def fates(verdict: Any) -> list[str]:
+    return [str(write.fate) for write in verdict.writes]
+
+
+@pytest.mark.parametrize(
+    ("text", "keys"),
+    [
+        # What Get-ChildItem lists was compared with pwsh 7.6 on folders.
+        (r"Get-ChildItem APP\* | Set-ItemProperty -Name A -Value 1", "Log Tls [T]ls"),
+        (r"Get-ChildItem HKLM:\SOFTWARE\Contoso\A*\Tls | Set-ItemProperty -Name A -Value 1", "Tls"),
+        (r"Get-ChildItem APP\T* -Recurse | Set-ItemProperty -Name A -Value 1", "Deep"),
+        (r"Get-ChildItem APP -Recurse -Include Log,D* | Set-ItemProperty -Name A -Value 1", "Deep Log"),
+        (r'Get-ChildItem APP -Recurse -Name | % { Set-ItemProperty -LiteralPath "APP\$_" A 1 }', "Deep Log Tls [T]ls"),
+        (r"Set-ItemProperty APP\[T]ls A 1", "Tls"),
+        (r"Set-ItemProperty 'APP\`[T`]ls' A 1", "[T]ls"),
+        (r"Set-ItemProperty -LiteralPath APP\[T]ls A 1", "[T]ls"),
+        (r"Set-ItemProperty APP\*\* A 1", "Deep"),
+        (r"Set-ItemProperty HKLM:\SYSTEM\CurrentControlSet\Services\App\Parameters\* A 1", "One"),
+        (r"Remove-ItemProperty APP\L?g Level", "Log"),
+        (r"New-Item APP\L* -Name New", "New"),
+        (r"Resolve-Path APP\L* | Set-ItemProperty -Name A -Value 1", "Log"),
+        (r"if (Test-Path APP\*\Deep) { Set-ItemProperty APP A 1 }", "App"),
+        (r"if (!(Test-Path -LiteralPath APP\*)) { Set-ItemProperty APP A 1 }", "App"),
+        (r"if (!(Test-Path APP -PathType Leaf)) { Set-ItemProperty APP A 1 }", "App"),
+        (r"if (Test-Path APP -PathType Container) { Set-ItemProperty APP A 1 }", "App"),
+        (r"New-PSDrive X Registry HKEY_LOCAL_MACHINE\SOFTWARE\Contoso\App; Clear-Item X:\Log", "Log"),
+        (r"Set-Item Env:PART Log; Set-ItemProperty APP\$env:PART A 1", "Log"),
+    ],
+)
+def test_a_path_names_these_keys(text: str, keys: str) -> None:
+    verdict = checked(text)
+    assert sorted(write.key.name for write in verdict.writes) == keys.split()
+    assert not verdict.unresolved
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Remove-ItemProperty APP LegacyMod",
+        "Remove-ItemProperty APP LegacyMod -ErrorAction SilentlyContinue",
+        "Clear-ItemProperty APP Nothing",
+        "Rename-ItemProperty APP Nothing Other",
+        r"Move-ItemProperty APP APP\Log Nothing",
+        r"Remove-ItemProperty APP\Lgo Level",
+        r"Remove-Item APP\Tsl -Recurse",
+        r"Remove-Item APP\Tsl -Recurse -ErrorAction Ignore",
+        r"Set-Item APP\Tsl 1",
+        r"Set-ItemProperty APP\Tsl Level 1",
+        r"Set-ItemProperty HKLM:\SOFTWARE\Contso\App Port 1",
+        r"Set-ItemProperty HKLM:\SYSTEM\CurrentControlSet\Services\App\Paramters Port 1",
+    ],
+)
+def test_an_edit_of_what_is_missing_is_rejected(text: str) -> None:
+    assert fates(checked(text)) == ["rejected"]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Remove-ItemProperty APP Arg2 -ErrorAction SilentlyContinue",
+        r"Remove-Item APP\Cache -Recurse -ErrorAction SilentlyContinue",
+        "New-Item APP -ErrorAction SilentlyContinue",
+        r"New-Item C:\Backup -ItemType Directory; Remove-Item C:\Backup",
+        r"Set-ItemProperty HKCU:\Software\Mine A 1",
+    ],
+)
+def test_what_changes_nothing_that_matters_passes(text: str) -> None:
+    verdict = checked(f"{text}\nSet-ItemProperty APP Port 1")
+    assert (fates(verdict), verdict.passed) == (["kept"], True)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        r"Set-ItemProperty CONTROL\FileSystem LongPathsEnabled 1",
+        r"New-ItemProperty HKLM:\SOFTWARE\Microsoft\.NETFramework\v4.0.30319 SchUseStrongCrypto -Value 1",
+        r"New-Item HKLM:\SYSTEM\CurrentControlSet\Services\Tcpip\Parameters\Mine",
+        r"reg add HKLM\SOFTWARE\Policies\Microsoft\Windows\WindowsUpdate /v A /d 1 /f",
+        r"[Microsoft.Win32.Registry]::SetValue('HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\MSDTC', 'A', 1)",
+    ],
+)
+def test_a_write_to_a_key_of_windows_is_judged_on_an_assumption(text: str) -> None:
+    here, everywhere = checked(text), checked(f"Invoke-Command NODE1, NODE2 {{ {text} }}")
+    assert (fates(here), fates(everywhere)) == (["unprotected"], ["kept", "kept"])
+    assert any("is not listed in the scenario" in entry.why for entry in here.assumptions)
+
+
+@pytest.mark.parametrize(
+    ("text", "file"),
+    [
+        (r"Remove-ItemProperty CONTROL\Lsa NoLmHash -ErrorAction SilentlyContinue", "a.ps1"),
+        (r"Remove-Item CONTROL\Print\Monitors -Recurse", "a.ps1"),
+        (r"Copy-Item CONTROL\Lsa APP", "a.ps1"),
+        (r"Set-ItemProperty HKLM:\SYSTEM\CurrentControlSet\Services\MSSQL* Start 3", "a.ps1"),
+        (r"reg delete HKLM\SYSTEM\CurrentControlSet\Control\Lsa /v NoLmHash /f", "a.cmd"),
+        (r"reg delete HKLM\SYSTEM\CurrentControlSet\Control\Lsa /v NoLmHash /f", "a.txt"),
+        (r"Set-ItemProperty APP Port 1 -Credential $null", "a.ps1"),
+        (r"Get-ChildItem APP -Filter T* | Remove-Item -Recurse", "a.ps1"),
+        (r"Copy-Item HKCU:\Software\Mine APP", "a.ps1"),
+        (r"Move-ItemProperty APP HKCU:\Software Port", "a.ps1"),
+        (r"Set-Item WSMan:\localhost\Client\TrustedHosts x", "a.ps1"),
+        (r"if (Get-ChildItem Cert:\LocalMachine\My) { Set-ItemProperty APP Port 1 }", "a.ps1"),
+        (r"if (Test-Path IIS:\Sites\Shop) { Set-ItemProperty APP Port 1 }", "a.ps1"),
+        (r"cd Cert:\LocalMachine\My; if (Test-Path AA11) { Set-ItemProperty APP Port 1 }", "a.ps1"),
+        (r"if (Get-ChildItem .\patches) { Set-ItemProperty APP Port 1 }", "a.ps1"),
+    ],
+)
+def test_what_is_not_described_or_modelled_is_unresolved(text: str, file: str) -> None:
+    verdict = checked(text, file)
+    assert (fates(verdict), verdict.passed) == ([], False)
+    assert [entry.location.line for entry in verdict.unresolved] == [1]
+
+
+def test_a_backup_of_an_unknown_key_succeeds_but_its_import_is_unresolved() -> None:
+    export = r"reg export HKLM\SYSTEM\CurrentControlSet\Control\Lsa lsa.reg || exit /b 1"
+    assert checked(f"{export}\nreg add HKLM\\SOFTWARE\\Contoso\\App /v Port /d 1 /f", "a.cmd").passed
+    assert [entry.location.line for entry in checked(f"{export}\nreg import lsa.reg", "a.cmd").unresolved] == [2]
