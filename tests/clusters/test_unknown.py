@@ -130,7 +130,7 @@ def test_import_keeps_what_was_collected(tmp_path: Path, capsys: pytest.CaptureF
 )
 def test_a_condition_on_what_was_not_collected_is_unresolved(cluster: Scenario, condition: str) -> None:
     text = f"if ({condition}) {{\nSet-ItemProperty {APP} Port 1 }}"
-    verdict = run(runbook("a.ps1", cluster, text=text)).verdict
+    verdict = run(runbook("a.ps1", cluster, text=text))
     assert not verdict.writes
     assert [entry.location.line for entry in verdict.unresolved] == [2]
 
@@ -139,25 +139,25 @@ def test_a_condition_on_what_was_not_collected_is_unresolved(cluster: Scenario, 
 def test_a_batch_file_cannot_see_through_a_mask(cluster: Scenario, query: str) -> None:
     key = r"HKLM\SOFTWARE\Contoso\App"
     asks = f"{key} {query}" if query else r"HKLM\SOFTWARE\Contoso\Other"
-    verdict = run(runbook("a.cmd", cluster, text=f"reg query {asks} && reg add {key} /v Port /d 1 /f")).verdict
+    verdict = run(runbook("a.cmd", cluster, text=f"reg query {asks} && reg add {key} /v Port /d 1 /f"))
     assert not verdict.writes
     assert verdict.unresolved
 
 
 def test_the_remedy_names_the_key_to_collect(cluster: Scenario) -> None:
     text = f"if (Test-Path {OTHER}) {{ Set-ItemProperty {APP} Port 1 }}"
-    (entry,) = run(runbook("a.ps1", cluster, text=text)).verdict.unresolved
+    (entry,) = run(runbook("a.ps1", cluster, text=text)).unresolved
     assert r"-Keys 'HKLM\SOFTWARE\Contoso\Other'" in entry.remedy
 
 
 @pytest.mark.parametrize("path", [f"{APP}\\Sub", r"HKLM:\SOFTWARE\Gone"])
 def test_what_was_collected_is_known_to_be_absent(cluster: Scenario, path: str) -> None:
-    verdict = run(runbook("a.ps1", cluster, text=f"if (!(Test-Path {path})) {{ Set-ItemProperty {path} A 1 }}")).verdict
+    verdict = run(runbook("a.ps1", cluster, text=f"if (!(Test-Path {path})) {{ Set-ItemProperty {path} A 1 }}"))
     assert ([write.fate for write in verdict.writes], list(verdict.unresolved)) == (["rejected"], [])
 
 
 def test_a_write_to_an_uncollected_key_is_judged_on_an_assumption(cluster: Scenario) -> None:
-    verdict = run(runbook("a.ps1", cluster, text=f"Set-ItemProperty {OTHER} Mode 1")).verdict
+    verdict = run(runbook("a.ps1", cluster, text=f"Set-ItemProperty {OTHER} Mode 1"))
     assert [write.fate for write in verdict.writes] == ["unprotected"]
     assert any("Other was not collected" in entry.why for entry in verdict.assumptions)
 

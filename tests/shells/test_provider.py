@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
-from failsim import loads, run, runbook
+from failsim import Run, loads, run, runbook
 
 CLUSTER = loads(r"""
 scenario: One service
@@ -18,7 +16,7 @@ cluster:
         App: {checkpoints: ['SOFTWARE\Contoso\App']}
 registry:
   all:
-    HKLM\SOFTWARE\Contoso\App: {Port: 80, LegacyMode: 1, Arg1: x}
+    HKLM\SOFTWARE\Contoso\App: {Port: 80, LegacyMode: 1}
     HKLM\SOFTWARE\Contoso\App\Log: {Level: 1}
     HKLM\SOFTWARE\Contoso\App\Tls: {Level: 2}
     HKLM\SOFTWARE\Contoso\App\Tls\Deep: {Level: 3}
@@ -29,11 +27,11 @@ APP = r"HKLM:\SOFTWARE\Contoso\App"
 CONTROL = r"HKLM:\SYSTEM\CurrentControlSet\Control"
 
 
-def checked(text: str, file: str = "a.ps1") -> Any:
-    return run(runbook(file, CLUSTER, text=text.replace("APP", APP).replace("CONTROL", CONTROL))).verdict
+def checked(text: str, file: str = "a.ps1") -> Run:
+    return run(runbook(file, CLUSTER, text=text.replace("APP", APP).replace("CONTROL", CONTROL)))
 
 
-def fates(verdict: Any) -> list[str]:
+def fates(verdict: Run) -> list[str]:
     return [str(write.fate) for write in verdict.writes]
 
 
@@ -72,13 +70,11 @@ def test_a_path_names_these_keys(text: str, keys: str) -> None:
     "text",
     [
         "Remove-ItemProperty APP LegacyMod",
-        "Remove-ItemProperty APP LegacyMod -ErrorAction SilentlyContinue",
         "Clear-ItemProperty APP Nothing",
         "Rename-ItemProperty APP Nothing Other",
         r"Move-ItemProperty APP APP\Log Nothing",
         r"Remove-ItemProperty APP\Lgo Level",
         r"Remove-Item APP\Tsl -Recurse",
-        r"Remove-Item APP\Tsl -Recurse -ErrorAction Ignore",
         r"Set-Item APP\Tsl 1",
         r"Set-ItemProperty APP\Tsl Level 1",
         r"Set-ItemProperty HKLM:\SOFTWARE\Contso\App Port 1",
@@ -92,8 +88,6 @@ def test_an_edit_of_what_is_missing_is_rejected(text: str) -> None:
 @pytest.mark.parametrize(
     "text",
     [
-        "Remove-ItemProperty APP Arg2 -ErrorAction SilentlyContinue",
-        r"Remove-Item APP\Cache -Recurse -ErrorAction SilentlyContinue",
         "New-Item APP -ErrorAction SilentlyContinue",
         r"New-Item C:\Backup -ItemType Directory; Remove-Item C:\Backup",
         r"Set-ItemProperty HKCU:\Software\Mine A 1",
@@ -124,6 +118,8 @@ def test_a_write_to_a_key_of_windows_is_judged_on_an_assumption(text: str) -> No
     ("text", "file"),
     [
         (r"Remove-ItemProperty CONTROL\Lsa NoLmHash -ErrorAction SilentlyContinue", "a.ps1"),
+        ("Remove-ItemProperty APP LegacyMod -ErrorAction SilentlyContinue", "a.ps1"),
+        (r"Remove-Item APP\Tsl -Recurse -ErrorAction Ignore", "a.ps1"),
         (r"Remove-Item CONTROL\Print\Monitors -Recurse", "a.ps1"),
         (r"Copy-Item CONTROL\Lsa APP", "a.ps1"),
         (r"Set-ItemProperty HKLM:\SYSTEM\CurrentControlSet\Services\MSSQL* Start 3", "a.ps1"),

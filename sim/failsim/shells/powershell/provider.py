@@ -7,12 +7,10 @@ Sources:  about_Registry_Provider, the pages of the item cmdlets; recorded answe
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable
-from difflib import get_close_matches
 from typing import Any
 
-from failsim.registry import EMPTY, KeyPath, as_typed, physical
+from failsim.registry import KeyPath, as_typed, physical
 from failsim.scenario.cmdlets import FOLLOWED
 from failsim.scenario.command import (
     ClearValue,
@@ -156,34 +154,13 @@ def _no_property(key: KeyPath, name: str) -> Trouble:
     return Trouble("PSArgumentException", text, "System.Management.Automation.PSArgumentException")
 
 
-def _tolerates(shell: Shell, stage: Stage, key: KeyPath, name: str | None, found: machine.Thing | None) -> bool:
-    """Whether a removal of what is certainly absent is meant to do nothing: it silences its error.
+def _tolerates(shell: Shell, stage: Stage, key: KeyPath) -> bool:
+    """Whether a removal silences its error, where what it names is certainly absent.
 
-    One whose name is almost that of an existing key or value is taken for a misspelling, and so fails.
+    That may be a cleanup with nothing left to do, or a misspelt name. So it is not entered, and stays unresolved.
     """
-    known = around(shell)
-    if not stage.does.startswith("Remove-") or stage.action not in ("silentlycontinue", "ignore"):
-        return False
-    if found is not None and name is not None:
-        return not known.has_more(key) and not _resembles(name, found.properties["Values"])
-    if shell.answer is None or shell.answer.error != machine.NOT_THERE:
-        return False
-    described, key = known.described(), physical(key)
-    depth = next((depth for depth in range(len(key)) if described.listed.at(key.names[: depth + 1]) is None), None)
-    if depth is None:
-        return True  # the script has removed it already
-    parent = described.listed.at(key.names[:depth]) or EMPTY
-    siblings = (sibling for sibling, _ in parent.keys.items())
-    return not described.is_left_out(key) and not _resembles(key.names[depth], siblings)
-
-
-def _resembles(name: str, others: Iterable[str]) -> bool:
-    """Whether a name is a likely misspelling of another. Numbered names, such as SQLArg2 and SQLArg3, are not."""
-    typed_name, *known = (re.sub(r"\d", "", each_name.lower()) for each_name in (name, *others))
-    known = [other for other in known if other != typed_name]
-    return any(sorted(other) == sorted(typed_name) for other in known) or bool(
-        get_close_matches(typed_name, known, 1, 0.85)
-    )
+    silent = stage.does.startswith("Remove-") and stage.action in ("silentlycontinue", "ignore")
+    return silent and not around(shell).has_more(key)
 
 
 def _changed_then(shell: Shell, stage: Stage, key: KeyPath, missing: tuple[str, ...]) -> None:
@@ -282,8 +259,7 @@ def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.T
                 _undescribed(shell, stage, key)
         elif not names:
             names, missing = [name_of(wanted)], _no_path(key) if found is None else _no_property(key, wanted)
-            if _tolerates(shell, stage, key, wanted, found):
-                stage.harmless = True
+            if _tolerates(shell, stage, key):
                 shell.complain(missing, stage.action)
                 continue
         more = [(name, text_of(stage.given[name])) for name in ("NewName", "Destination") if name in stage.given]
@@ -484,8 +460,7 @@ def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing
     if what_if(stage):
         _found(shell, key, thing, stage)
         return
-    if missing is not None and _tolerates(shell, stage, key, None, None):
-        stage.harmless = True
+    if missing is not None and _tolerates(shell, stage, key):
         shell.complain(missing, stage.action)
         return
     given, at = stage.given, target(key)
