@@ -62,7 +62,7 @@ def fates(verdict: Run) -> list[str]:
 )
 def test_a_path_names_these_keys(text: str, keys: str) -> None:
     verdict = checked(text)
-    assert sorted(write.key.name for write in verdict.writes) == keys.split()
+    assert sorted(write.key.rpartition("\\")[2] for write in verdict.writes) == keys.split()
     assert not verdict.unresolved
 
 
@@ -138,7 +138,8 @@ def test_a_write_to_a_key_of_windows_is_judged_on_an_assumption(text: str) -> No
 )
 def test_what_is_not_described_or_modelled_is_unresolved(text: str, file: str) -> None:
     verdict = checked(text, file)
-    assert (fates(verdict), verdict.passed) == ([], False)
+    assert not verdict.writes
+    assert not verdict.passed
     assert [entry.location.line for entry in verdict.unresolved] == [1]
 
 
