@@ -74,6 +74,7 @@ AUTOMATIC: dict[str, Callable[[Any], Any]] = {
     "host": _host,
     "pshome": lambda _: "C:\\Windows\\System32\\WindowsPowerShell\\v1.0",
     **{name.lower(): _not_known(name) for name in ("PSCulture", "PSUICulture", "Profile", "ShellId", "StackTrace")},
+    **{name: _not_known(name) for name in ("foreach", "switch")},
     "myinvocation": lambda _: Thing("InvocationInfo", (("MyCommand", _SCRIPT),), ""),
     "psboundparameters": lambda _: Table(),
     "pscmdlet": lambda _: Thing(values.CMDLET, (), values.CMDLET),

@@ -127,7 +127,7 @@ def _check_table(table: Table, method: str, given: list[Any]) -> None:
 
 def _call_each(of: list[Any], name: str, given: list[Any]) -> Any:
     """A method that an array has not is called on its elements."""
-    if not of:
+    if not of or name.lower() in _GROWING:  # an array has these, but its size is fixed
         raise _no_method(of, name)
     return values.collected([result for item in of for result in values.each(call(item, name, given))])
 
@@ -241,8 +241,10 @@ _TEXT: dict[str, Callable[..., Any]] = {
     "endswith": lambda text, part, *more: cased(text, more).endswith(cased(part, more)),
     "indexof": _index_of,
     "lastindexof": lambda text, part: text.rfind(text_of(part)),
-    "insert": lambda text, place, part: text[:place] + text_of(part) + text[place:],
-    "remove": lambda text, place, count=None: text[:place] + ("" if count is None else text[place + count :]),
+    "insert": lambda text, place, part: _substring(text, 0, place) + text_of(part) + _substring(text, place),
+    "remove": lambda text, place, count=None: (
+        _substring(text, 0, place) + ("" if count is None else _substring(text, place + count))
+    ),
     "tochararray": lambda text: Array((Char(char) for char in text), "char"),
     "tostring": _text,
     "normalize": lambda text: text,
@@ -296,6 +298,13 @@ def _add(items: Growing, item: Any) -> Any:
     return NOTHING if items.of else len(items) - 1
 
 
+def _insert(items: Growing, place: int, item: Any) -> Any:
+    if not 0 <= place <= len(items):
+        raise IndexError
+    items.insert(place, item)
+    return NOTHING
+
+
 def _add_range(items: Growing, more: Any) -> Any:
     if type(more) is Unknown:  # not even their number is known
         raise Unclear(more)
@@ -331,7 +340,7 @@ _GROWING: dict[str, Callable[..., Any]] = {
     "addrange": _add_range,
     "remove": _drop,
     "removeat": lambda items, place: items.__delitem__(place) or NOTHING,
-    "insert": lambda items, place, item: items.insert(place, item) or NOTHING,
+    "insert": _insert,
     "clear": lambda items: items.clear() or NOTHING,
     "toarray": lambda items: Array(items, items.of or "object"),
     "sort": lambda items: items.sort(key=functools.cmp_to_key(operators.order)) or NOTHING,

@@ -9,7 +9,7 @@ import re
 from datetime import datetime, timedelta
 from typing import Any
 
-from failsim.shells.powershell.values import Assumed, Date, Trouble
+from failsim.shells.powershell.values import Assumed, Date, Trouble, not_modelled
 
 FIRST = datetime(2026, 1, 1)
 """When a run begins."""
@@ -43,6 +43,8 @@ def read_date(text: str) -> Date:
         if form in _READ_TIMES:
             found = datetime.combine(FIRST, found.time())
         return Date((found - FIRST) // timedelta(microseconds=1))
+    if len(re.findall("[0-9]+|[A-Za-z]{3,}", text)) > 1 and re.search("[0-9]", text):
+        raise not_modelled(f"the format of the date '{text}'")
     kind = "System.Management.Automation.PSInvalidCastException"
     raise Trouble("InvalidCastParseTargetInvocation", f'Cannot convert value "{text}" to type "System.DateTime".', kind)
 

@@ -106,6 +106,11 @@ def member(kind: str, value: str | int) -> Member | None:
     return None if found is None else of_names(found[0], found[1].items(), value)
 
 
+def begins_one(kind: str, text: str) -> bool:
+    """Whether the name of a member starts with this text."""
+    return any(name.lower().startswith(text.lower()) for name in (find(kind) or ("", {}))[1])
+
+
 def of_names(kind: str, names: Iterable[tuple[str, int]], value: str | int) -> Member | None:
     """As `member`, of an enumeration that has these names and numbers."""
     text = str(value).strip().lower()

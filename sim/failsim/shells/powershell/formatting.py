@@ -9,7 +9,7 @@ import re
 from decimal import Decimal
 from typing import Any
 
-from failsim.shells.powershell.values import Date, Span, Trouble, full_name, real_text, text_of
+from failsim.shells.powershell.values import Date, Span, Trouble, full_name, not_modelled, real_text, text_of
 
 _HOLE = re.compile(r"\{\{|\}\}|\{(\d+)(?:,\s*(-?\d+))?(?::((?:[^{}]|\{\{|\}\})*))?\}|[{}]")
 WIDEST = 10_000
@@ -95,6 +95,8 @@ def number(value: int | float | Decimal, form: str) -> str:
 
 def _custom(value: int | float | Decimal, form: str) -> str:
     """`0.00`, `#,##0`, `000`: as many digits as there are zeros, with what stands around them."""
+    if re.search("[;%]|[0#][Ee]", form):
+        raise not_modelled(f"the number format {form}")
     picture = re.search(r"[0#][0#,]*(?:\.[0#]+)?", form)
     if picture is None:
         return form

@@ -219,7 +219,7 @@ def _of_date(of: Date, name: str) -> Any:
     if name in whole:
         return whole[name]
     if name == "dayofweek":
-        return moment.strftime("%A")
+        return convert("DayOfWeek", moment.isoweekday() % 7)
     if name == "timeofday":
         return Span(of.at % 86_400_000_000)
     if name == "date":
@@ -241,7 +241,7 @@ def _of_span(of: Span, name: str) -> Any:
     if name.startswith("total"):
         return int(of.length) / units[whole]
     above = {"days": 10**18, "hours": 24, "minutes": 60, "seconds": 60, "milliseconds": 1000}[whole]
-    return int(of.length) // units[whole] % above
+    return abs(int(of.length)) // units[whole] % above * (-1 if int(of.length) < 0 else 1)
 
 
 _OF_WINDOWS = ("windowtitle", "foregroundcolor", "backgroundcolor", "buffersize", "windowsize", "cursorposition")
@@ -260,6 +260,8 @@ def put(of: Any, name: str, value: Any) -> None:
                 raise Trouble("NotFollowed", "setting a property through PSObject.Properties is not supported")
             of.get(_OWNER).put(of.get("Name"), value)
             of.put(name, value)
+        case Thing() if of.kind == "PSVariable":
+            raise Trouble("NotFollowed", "changing a variable through Get-Variable is not supported")
         case Thing() if of.has(OPAQUE):
             """Its state is not modelled."""
         case Thing() if of.has(name):
@@ -317,6 +319,13 @@ def put_at(of: Any, index: Any, value: Any) -> None:
         raise Unclear(of)
     if isinstance(of, Thing) and of.kind != CUSTOM:
         raise Unclear(not_known(of, "indexer"))
+    if isinstance(of, Table) and of.ordered and type(index) is int:  # a position, not a key
+        keys = [key for key, _ in of.pairs()]
+        if not 0 <= index < len(keys):
+            raise Trouble(
+                "NotFollowed", "a number that indexes an ordered table is a position; use Add() for a new key"
+            )
+        index = keys[index]
     if isinstance(of, Table):
         of.put(index, value)
         return

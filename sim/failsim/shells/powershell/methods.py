@@ -18,6 +18,7 @@ from failsim.shells.powershell.values import (
     NOTHING,
     Array,
     Block,
+    Growing,
     Kind,
     Span,
     Table,
@@ -59,6 +60,8 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
     elif isinstance(of, list) and low in ("where", "foreach") and given and isinstance(given[0], Block):
         if len(given) > 1:
             raise Trouble("NotFollowed", f"{name}() with more than a block is not followed")
+        if isinstance(of, Growing) and of.of and low == "foreach":
+            raise Trouble("NotFollowed", "ForEach() of a generic List is not supported")
         _invoke(shell, frame, low, given[0], list(of))
     elif kind == "threading.thread" and low == "sleep" and len(given) == 1:
         length = given[0].length if isinstance(given[0], Span) else convert("int", given[0]) * 1000

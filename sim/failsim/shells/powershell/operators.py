@@ -21,6 +21,7 @@ from failsim.shells.powershell.values import (
     WHOLE,
     Array,
     Assumed,
+    Block,
     Char,
     Date,
     Int64,
@@ -31,6 +32,7 @@ from failsim.shells.powershell.values import (
     Table,
     Thing,
     Trouble,
+    UInt32,
     UInt64,
     Unclear,
     Unknown,
@@ -39,6 +41,7 @@ from failsim.shells.powershell.values import (
     convert,
     full_name,
     is_of,
+    not_modelled,
     real_text,
     text_of,
     truth,
@@ -63,6 +66,8 @@ def binary(operator: str, left: Any, right: Any) -> Any:
         one, other = truth(left), truth(right)
         return {"and": one and other, "or": one or other, "xor": one != other}[operator]
     if operator in ("shl", "shr"):
+        if type(as_number(left)) is not int:
+            raise not_modelled(f"-{operator} of a {type_name(left)}")
         number, by = convert("int", left), convert("int", right) & 31
         return _wrapped(number << by if operator == "shl" else number >> by)
     if operator == "is":
@@ -72,7 +77,9 @@ def binary(operator: str, left: Any, right: Any) -> Any:
     if operator == "as":
         try:
             return convert(right.name if isinstance(right, Kind) else text_of(right), left)
-        except Trouble:
+        except Trouble as trouble:
+            if trouble.name == "TypeNotFound":
+                raise not_modelled(f"the type [{text_of(right)}]") from None
             return None
     if operator == "join":
         return text_of(right).join(text_of(item) for item in left) if isinstance(left, list) else text_of(left)
@@ -99,6 +106,8 @@ def unary(operator: str, value: Any) -> Any:
                 word for item in (value if isinstance(value, list) else [value]) for word in text_of(item).split()
             )
         case "bnot":
+            if type(as_number(value)) in (Int64, UInt32, UInt64):
+                raise not_modelled(f"-bnot of a {type_name(value)}")
             return ~convert("int", value)
         case "+":
             return add(0, value)
@@ -114,6 +123,8 @@ def add(left: Any, right: Any) -> Any:
             return right
         case Char():
             return str(left) + text_of(right)
+        case Member() if isinstance(right, int):
+            raise not_modelled("arithmetic with an enumeration")
         case str():
             return _short_enough(left + text_of(right))
         case list():
@@ -335,10 +346,14 @@ def _numbers(left: Any, right: Any) -> tuple[Any, Any]:
 
 
 def order_texts(one: str, other: str, *, cased: bool = False) -> int:
-    """Below 0 where the first text sorts before the second."""
-    if not cased:
-        one, other = one.lower(), other.lower()
-    return (one > other) - (one < other)
+    """Below 0 where the first text sorts before the second. Raises Unclear where that depends on the culture."""
+    left, right = one.lower(), other.lower()
+    if left == right:  # lowercase comes first
+        return (one < other) - (one > other) if cased else 0
+    first = next((a + b for a, b in zip(left, right, strict=False) if a != b), "")
+    if "-" in first or "'" in first or not first.isascii():
+        raise not_modelled("how the culture sorts hyphens and accents")
+    return (left > right) - (left < right)
 
 
 def order(left: Any, right: Any, *, cased: bool = False) -> int:
@@ -392,6 +407,8 @@ def equal(left: Any, right: Any, cased: bool = False) -> bool:
     left, right = _numbers(left, right)
     if left is None or right is None:
         return left is None and right is None
+    if isinstance(left, Thing) and left.kind == "System.Version" and re.fullmatch(r"\d+(\.\d+){1,3}", text_of(right)):
+        return order(left, right) == 0
     if isinstance(left, Thing) and left.text is not None and not isinstance(right, Thing):
         return equal(left.text, text_of(right), cased)
     if isinstance(left, Thing) and isinstance(right, Thing) and left.text is not None and right.text is not None:
@@ -448,14 +465,21 @@ def wildcard(pattern: str, cased: bool = False) -> re.Pattern[str]:
         raise Trouble("RuntimeException", text, "System.Management.Automation.WildcardPatternException") from None
 
 
+_ONLY_DOTNET = re.compile(r"(?<!\\)(?:\\\\)*\\(?:[pP]\{|[GZe]|c[A-Z])|\[[^\]]*-\[")
+
+
 @functools.lru_cache(512)
 def expression(pattern: str, cased: bool = False) -> re.Pattern[str]:
     """A regular expression of .NET. Raises Trouble for one that is none, and for what Python's cannot say."""
+    if _ONLY_DOTNET.search(pattern):
+        raise not_modelled(f"the regular expression {pattern}")
     pattern = re.sub(r"\(\?<([A-Za-z_]\w*)>", r"(?P<\1>", pattern)
     pattern = re.sub(r"\\k<(\w+)>", r"(?P=\1)", pattern).replace(r"\z", r"\Z")
     try:
         return re.compile(pattern, re.NOFLAG if cased else re.IGNORECASE)
     except (re.error, OverflowError, RecursionError) as error:
+        if "(?" in pattern:  # .NET has more kinds of groups
+            raise not_modelled(f"the regular expression {pattern}") from None
         text = f"The regular expression pattern {pattern} is not valid: {error}."
         raise Trouble("InvalidRegularExpression", text) from None
 
@@ -488,29 +512,21 @@ def _replace(left: Any, right: Any, cased: bool) -> Any:
     if len(given) > 2:
         raise Trouble("BadReplaceArgument", "The -replace operator takes a pattern and what stands in its place.")
     found = expression(text_of(given[0]) if given else "", cased)
-    by = given[1] if len(given) > 1 else ""
-    template = _template(text_of(by))
+    if any(isinstance(each, Block) for each in given):
+        raise not_modelled("a script block after -replace")
+    replace = functools.partial(_substituted, text_of(given[1]) if len(given) > 1 else "")
     if isinstance(left, list):
-        return Array(_replaced(found, template, item) for item in left)
-    return _replaced(found, template, left)
+        return Array(found.sub(replace, text_of(item)) for item in left)
+    return found.sub(replace, text_of(left))
 
 
-def _replaced(found: re.Pattern[str], template: str, item: Any) -> str:
-    try:
-        return found.sub(template, text_of(item))
-    except (re.error, IndexError):
-        return found.sub(lambda _: template, text_of(item))
-
-
-def _template(text: str) -> str:
-    r"""`$1`, `${name}`, `$&` and `$$` as Python writes them."""
-
-    def written(found: re.Match[str]) -> str:
-        if found[1]:
-            return rf"\g<{found[1]}>"
-        return {"$&": r"\g<0>", "$$": "$"}.get(found[0], found[0])
-
-    return re.sub(r"\$(?:\{?(\d+|(?<=\{)\w+)\}?|&|\$)", written, text.replace("\\", "\\\\"))
+def _substituted(template: str, found: re.Match[str]) -> str:
+    """The replacement for one match ("Substitutions in regular expressions"). Named groups are numbered last."""
+    places = sorted(range(found.re.groups + 1), key=lambda place: place in found.re.groupindex.values())
+    parts = {str(number): found[place] for number, place in enumerate(places)} | found.groupdict()
+    parts |= {"&": found[0], "$": "$", "_": found.string, "+": found[places[-1]]}
+    parts |= {"`": found.string[: found.start()], "'": found.string[found.end() :]}
+    return re.sub(r"\$(?:([0-9]+|[&$_+`'])|\{(\w+)\})", lambda it: parts.get(it[1] or it[2], it[0]) or "", template)
 
 
 def _split(left: Any, right: Any, cased: bool) -> Array:
@@ -523,8 +539,12 @@ def _split(left: Any, right: Any, cased: bool) -> Array:
             raise cannot_convert(given[1], "System.Int32")
         most = convert("int", given[1])
     pattern = text_of(given[0])
-    simple = len(given) > 2 and "simplematch" in text_of(given[2]).lower()
-    found = expression(re.escape(pattern) if simple else pattern, cased)
+    options = set(re.findall("[a-z]+", text_of(given[2]).lower())) if len(given) > 2 else set()
+    if isinstance(given[0], Block) or options - {"simplematch", "regexmatch", "ignorecase"}:
+        raise not_modelled("-split with a script block or these options")
+    found = expression(
+        re.escape(pattern) if "simplematch" in options else pattern, cased and "ignorecase" not in options
+    )
     parts: list[str] = []
     for item in left if isinstance(left, list) else [left]:
         parts += _split_text(found, text_of(item), most)

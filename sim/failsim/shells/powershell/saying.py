@@ -11,7 +11,7 @@ from typing import Any
 
 from failsim.shells.machine import Clock, Pause
 from failsim.shells.powershell import dates, opaque, operators, programs
-from failsim.shells.powershell.binding import BINDING, COMMON, arguments, cmdlet
+from failsim.shells.powershell.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, cmdlet
 from failsim.shells.powershell.frames import Pipe, Stage, Then
 from failsim.shells.powershell.members import get
 from failsim.shells.powershell.state import Shell
@@ -29,6 +29,7 @@ from failsim.shells.powershell.values import (
     convert,
     each,
     text_of,
+    truth,
 )
 from failsim.shells.surroundings import CONFIRMS
 
@@ -46,13 +47,20 @@ def _write_output(shell: Shell, stage: Stage, item: Any) -> None:
 def _begin_output(shell: Shell, stage: Stage) -> None:
     """Every word behind `Write-Output` and `Write-Host` counts."""
     given = list(arguments(shell, stage.call))
-    names = ["", *(name.lower() if kind == "parameter" else "" for kind, name, _, _ in given)]
-    loose = [
-        value
-        for (kind, name, value, _), before in zip(given, names, strict=False)
-        if (kind == "value" and before not in COMMON) or (kind == "named" and name.lower() == "inputobject")
-    ]
-    loose = [Array(loose)] if "noenumerate" in names else loose
+    loose: list[Any] = []
+    whole = False
+    while given:
+        kind, name, value, _ = given.pop(0)
+        low = name.lower()
+        if kind == "value" or "inputobject".startswith(low):
+            loose += [] if kind == "parameter" else [value]
+        elif "noenumerate".startswith(low):
+            whole = kind == "parameter" or truth(value)
+        elif low in COMMON:
+            del given[: kind == "parameter"]
+        elif low not in COMMON_SWITCHES:
+            loose += [f"-{name}"] if kind == "parameter" else [f"-{name}:", value]
+    loose = [Array(loose)] if whole else loose
     stage.given = {"InputObject": Array(loose[0] if len(loose) == 1 and isinstance(loose[0], list) else loose)}
 
 

@@ -189,6 +189,11 @@ def _is_cased(options: tuple[Any, ...]) -> bool:
     return named != ["ignorecase"]
 
 
+def _to_int32(value: Any, base: int = 10) -> Any:
+    number = int(text_of(value), base) if isinstance(value, str) else value
+    return convert("int", number - 2**32 if base != 10 and 2**31 <= number < 2**32 else number)
+
+
 def _to_boolean(value: Any) -> bool:
     if not isinstance(value, str):
         return values.truth(value)
@@ -196,10 +201,9 @@ def _to_boolean(value: Any) -> bool:
 
 
 def _compare(one: Any, other: Any, how: Any = False) -> Any:
-    left, right = calls.cased(one, (how,)), calls.cased(other, (how,))
-    if left != right and left.lower() == right.lower():
-        return Unknown("depends on how the culture sorts uppercase and lowercase letters")
-    return operators.order_texts(left, right)
+    if not isinstance(how, bool) and calls.cased(one, (how,)) != calls.cased(other, (how,)):
+        raise TypeError
+    return operators.order_texts(calls.cased(one, (how,)), calls.cased(other, (how,)), cased=True)
 
 
 def _combine(*parts: Any) -> str:
@@ -233,9 +237,7 @@ _STATIC: dict[tuple[str, str], Callable[..., Any]] = {
     ("string", "concat"): lambda *items: "".join(text_of(item, "") for item in items),
     ("string", "equals"): lambda one, other, *how: calls.cased(one, how) == calls.cased(other, how),
     ("string", "compare"): _compare,
-    ("convert", "toint32"): lambda value, base=10: (
-        int(text_of(value), base) if isinstance(value, str) else convert("int", value)
-    ),
+    ("convert", "toint32"): _to_int32,
     ("convert", "toint64"): lambda value, base=10: (
         Int64(int(text_of(value), base)) if isinstance(value, str) else convert("long", value)
     ),
@@ -268,8 +270,10 @@ _STATIC: dict[tuple[str, str], Callable[..., Any]] = {
     ("timespan", "frommilliseconds"): _span_of(1000),
     ("timespan", "fromdays"): _span_of(86_400_000_000),
     ("io.path", "combine"): _combine,
-    ("io.path", "getfilename"): lambda path: text_of(path).rpartition("\\")[2],
-    ("io.path", "getdirectoryname"): lambda path: text_of(path).rpartition("\\")[0],
+    ("io.path", "getfilename"): lambda path: ntpath.basename(text_of(path)),
+    ("io.path", "getfilenamewithoutextension"): lambda path: ntpath.splitext(ntpath.basename(text_of(path)))[0],
+    ("io.path", "getextension"): lambda path: ntpath.splitext(text_of(path))[1],
+    ("io.path", "getdirectoryname"): lambda path: ntpath.dirname(text_of(path)),
     ("io.path", "gettemppath"): lambda: f"{TEMP}\\",
     ("io.path", "gettempfilename"): lambda: TEMP_FILE,
     ("char", "isdigit"): lambda char: text_of(char).isdigit(),
@@ -280,5 +284,7 @@ _STATIC: dict[tuple[str, str], Callable[..., Any]] = {
 
 
 def _in_base(value: Any, base: int) -> str:
-    whole = convert("int", value) if not isinstance(value, str) else value
-    return {2: "{:b}", 8: "{:o}", 16: "{:x}"}.get(base, "{}").format(whole)
+    if base == 10:
+        return text_of(value)
+    whole = convert("long", value) % 2 ** (32 if type(value) is int else 64)
+    return format(whole, "box"[(2, 8, 16).index(base)])

@@ -333,6 +333,11 @@ class Unclear(Exception):  # noqa: N818 - no error of the script's
         super().__init__(value.why)
 
 
+def not_modelled(what: str) -> Unclear:
+    """The exception for something that PowerShell can compute and this interpreter cannot."""
+    return Unclear(Unknown(f"depends on {what}, which is not modelled"))
+
+
 class Nothing:
     """What a command without output comes to: `$null`, but a pipeline hands nothing on of it."""
 
@@ -491,7 +496,7 @@ def thing_text(value: Thing) -> str:
         inner = "; ".join(f"{name}={within(each)}" for name, each in value.pairs())
         return f"@{{{inner}}}"
     if value.has(OPAQUE):
-        raise Unclear(Unknown(f"depends on the text of a {type_name(value)}, which is not modelled"))
+        raise not_modelled(f"the text of a {type_name(value)}")
     return value.kind
 
 
@@ -578,6 +583,8 @@ def number_of_text(text: str) -> int | float | None:
         return sized(int(text))
     if _REAL.fullmatch(text):
         return float(text.replace(",", ""))
+    if re.fullmatch(r"\s*[-+]?[0-9.]+[kmgtp]b\s*", text, re.IGNORECASE):
+        raise not_modelled(f"the conversion of '{text}' to a number")
     return None
 
 
@@ -660,6 +667,16 @@ _KINDS: dict[str, type] = {
 _SPAN = re.compile(r"(?:([0-9]{1,7})\.)?([01]?[0-9]|2[0-3]):([0-5]?[0-9])(?::([0-5]?[0-9]))?")
 
 
+_OCTET = "(?:25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])"
+_USUAL_FORMS = {
+    "guid": "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}",
+    **dict.fromkeys(("ipaddress", "net.ipaddress"), rf"{_OCTET}(?:\.{_OCTET}){{3}}"),
+    "mailaddress": r"[\w.+-]+@[\w.-]+",
+    **dict.fromkeys(("uri", "regex"), ".*"),
+}
+"""Types that are kept as their text, and the texts that are certainly valid for each."""
+
+
 def convert(name: str, value: Any) -> Any:
     """`[name]value`. Raises Trouble."""
     if type(value) is Unknown:
@@ -715,17 +732,19 @@ def convert(name: str, value: Any) -> Any:
             return None if value is None else Array([value])
         case "system.void":
             return None
+        case "system.management.automation.psobject":
+            return value
         case "system.management.automation.switchparameter":
             return Switch(truth(value))
         case "system.management.automation.scriptblock" if value is None or isinstance(value, Block):
             return value
         case "system.management.automation.pscustomobject":
-            return _custom(value) if isinstance(value, Table) else value
+            return _custom(value) if isinstance(value, Table) and name.lower() != "psobject" else value
         case "system.collections.specialized.ordereddictionary":
             return Table(_stored(value), ordered=True) if isinstance(value, Table) else value
         case "system.collections.hashtable":
             if value is None or isinstance(value, Table):
-                return value
+                return Table(_stored(value)) if value is not None and value.ordered else value
             raise cannot_convert(value, full)
         case "system.collections.arraylist":
             return Growing(each(value) if value is not None else ())
@@ -756,18 +775,17 @@ def convert(name: str, value: Any) -> Any:
         return value
     if low.endswith((".pscredential", ".securestring")):
         return None if value is None else Unknown("depends on a credential, which is not known here")
-    if low in (
-        "system.guid",
-        "system.net.ipaddress",
-        "system.uri",
-        "system.regex",
-        "system.mailaddress",
-    ):
+    usual = _USUAL_FORMS.get(low.removeprefix("system."))
+    if usual is not None:
+        if not re.fullmatch(usual, text_of(value), re.IGNORECASE | re.DOTALL):
+            raise not_modelled(f"the conversion of '{text_of(value)}' to [{name}]")
         return Thing(full, (), text_of(value))
     if low in ("system.wmiclass", "system.wmi", "system.wmisearcher", "system.adsi"):
         return Unknown(f"depends on what [{name}] leads to, which is not known here")
     if enumerations.find(name) is not None:
         found = enumerations.member(name, text_of(value if not isinstance(value, Member) else value.number))
+        if found is None and (not text_of(value).isalpha() or enumerations.begins_one(name, text_of(value))):
+            raise not_modelled(f"the conversion of '{text_of(value)}' to [{short(name)}]")  # flags, or an abbreviation
         if found is None:
             raise cannot_convert(value, name)
         return found
@@ -804,11 +822,15 @@ def is_of(value: Any, name: str) -> bool:
     if name.endswith("[]"):
         return isinstance(value, Array) and short(value.of).lower() == short(name[:-2]).lower()
     if full == "system.array":
-        return isinstance(value, Array)
-    if full in ("system.management.automation.pscustomobject",):
+        return isinstance(value, Array) and value.of != KEYS
+    if full == "system.collections.ienumerable":
+        return isinstance(value, list | Table | str) and not isinstance(value, Member | Char)
+    if full in (CUSTOM.lower(), "system.management.automation.psobject"):
         return isinstance(value, Thing)
     if full in ("system.collections.idictionary", "system.idictionary"):
         return isinstance(value, Table)
+    if re.fullmatch("I[A-Z][a-z].*", name.partition("[")[0].rpartition(".")[2]) or full == "system.enum":
+        raise not_modelled(f"whether a {type_name(value)} is an [{name}]")
     if full == "system.valuetype":
         return isinstance(value, bool | int | float | Decimal | Char)
     if full == "system.exception":

@@ -127,7 +127,9 @@ def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
         shell.write([Unknown("depends on which variables there are")], stage.out)
         return
     value = shell.variable(name, _scope(shell, stage))
-    if value is None and shell.run_frame().scope.holder(name.lower()) is None:
+    holder = _scope(shell, stage).holder(name.lower())
+    elsewhere = "Scope" in stage.given and holder not in (None, _scope(shell, stage))
+    if elsewhere or (value is None and holder is None):
         text = f"Cannot find a variable with the name '{name}'."
         shell.complain(
             Trouble("VariableNotFound", text, "System.Management.Automation.ItemNotFoundException"), stage.action
