@@ -48,7 +48,7 @@ class _Closing:
         return self.shell.variable(name.lower().removeprefix("using:"), self.shell.root)
 
     def entries(self) -> Iterator[Entry]:
-        unresolved = bool(self.shell.passed_over)
+        unresolved = False
         for evidence, changing in zip(self.all, self.changing, strict=True):
             for number in numbers(changing & evidence.suspects):
                 found = self._finding(evidence, number)

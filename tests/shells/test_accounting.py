@@ -1,0 +1,216 @@
+"""Every command that could change something is executed, not reached for a stated reason, or unresolved."""
+
+import json
+
+import failsim
+import pytest
+from failsim.history.account import STOPPED, Location
+from failsim.history.lines import digest
+from failsim.shells.accounting import marked_lines
+from failsim.shells.powershell import closing
+
+KEY = "SOFTWARE\\Contoso\\S"
+CLUSTER = failsim.loads(
+    json.dumps(
+        {
+            "scenario": "Accounting",
+            "cluster": {
+                "profile": "wsfc",
+                "nodes": ["NODE1", "NODE2"],
+                "groups": {"Print": {"preferred_owners": ["NODE1"], "resources": {"Spooler": {"checkpoints": [KEY]}}}},
+            },
+            "registry": {"all": {f"HKLM\\{KEY}": {"Port": 80}, f"HKLM\\{KEY}\\Leaf": {"A": 1}}},
+        }
+    )
+)
+SHORT = {
+    "EDIT": "Set-ItemProperty KEY Port 1",
+    "KEY": f"HKLM:\\{KEY}",
+    "STOP": "Stop-ClusterResource Spooler",
+    "START": "Start-ClusterResource Spooler",
+}
+
+
+def expanded(text):
+    for short, whole in SHORT.items():
+        text = text.replace(short, whole)
+    return text
+
+
+def run(text, file="change.ps1", **inputs):
+    return failsim.run(failsim.runbook(file, CLUSTER, text=expanded(text), **inputs))
+
+
+def port(verdict):
+    return verdict.to_json()["registry"]["NODE2"][f"HKLM\\{KEY}"]["Port"]
+
+
+@pytest.mark.parametrize(
+    ("text", "line", "why"),
+    [
+        ("if ($false) {\nSTOP }", 2, "the condition on line 1 is false"),
+        ("if ($true) { 1 } else {\nSTOP }", 2, "the condition on line 1 is true"),
+        ("switch (1) { 1 { 1 }\n2 { STOP } }", 2, "does not match"),
+        ("switch (1) { 1 { 1 }\ndefault { STOP } }", 2, "another case"),
+        ("$true -or\n(STOP)", 2, "the left side"),
+        ("try { 1 } catch {\nSTOP }", 2, "no error to catch"),
+        ("trap {\nSTOP }", 2, "no error to catch"),
+        ("function Undo {\nSTOP }", 2, "nothing calls the function Undo"),
+        ("function Undo {\nSTOP }\nif (0) { Undo }", 2, "the condition on line 3 is false"),
+        ("function Undo { if ($args) { Undo }\nSTOP }", 2, "itself"),
+        ("function F { return\nSTOP }\nF", 2, "'return' on line 1"),
+        ("foreach ($i in 1) { continue\nSTOP }", 2, "'continue' on line 1"),
+        ("$undo = {\nSTOP }\nif (0) { Invoke-Command $undo }", 2, "the condition on line 3 is false"),
+    ],
+)
+def test_a_command_that_is_not_reached_is_a_warning(text, line, why):
+    verdict = run(f"{text}\nEDIT")
+    assert verdict.passed
+    first = verdict.to_json()["not_reached"][0]
+    assert (first["line"], first["text"]) == (line, SHORT["STOP"])
+    assert why in first["why"]
+
+
+@pytest.mark.parametrize(
+    ("text", "line", "why"),
+    [
+        ("Get-ChildItem KEY\\Leaf |\nSet-ItemProperty -Name A -Value 2", 2, "no input"),
+        ("Get-ChildItem KEY\\Leaf | % {\nEDIT }", 2, "no input"),
+        ("Get-ClusterResource | ? Name -eq Spoler |\nStop-ClusterResource", 2, "no input"),
+        ("function F { process {\nEDIT } }\n@() | F", 2, "no input"),
+        ("$b = {\nEDIT }\n1 | % $b\n@() | % $b", 2, "no input"),
+        ("foreach ($x in $nothing) {\nEDIT }", 2, "zero times"),
+        ("while ($false) {\nEDIT }", 2, "zero times"),
+        ("for ($i = 0; $i -lt 0; $i++) {\nEDIT }", 2, "zero times"),
+        ("function F { EDIT }\nF\nforeach ($x in @()) { F }", 3, "zero times"),
+        ("@().ForEach({\nEDIT })", 2, "empty"),
+        ("try { Get-Item KEY\\No -ea Stop\nEDIT } catch { }", 2, "an error on line 1"),
+        ("try { Get-Item KEY\\No -ea Stop } catch { return } finally { 1 }\nEDIT", 2, "after an error"),
+        ("if (1 / 0) {\nSTOP }", 2, "an error on line 1"),
+        ("$unused = {\nEDIT }", 2, "never run"),
+        ("1 | Format-Table @{ Expression = {\nEDIT } }", 2, "never run"),
+        ("(Get-Process x) -and\n(STOP)", 2, "Get-Process"),
+        ("function F($p) {\nRemove-Item $p }\nif (Get-Process x) { F KEY\\Leaf }", 2, "Get-Process"),
+        ("if (Get-Process x) { Get-Item KEY |\nSet-ItemProperty -Name A -Value 1 }", 2, "Get-Process"),
+        ("Set-ItemProperty KEY\\No* A 1", 1, "nothing to change"),
+        ("Import-Module .\\Missing.psm1", 1, "not beside the script"),
+        ("(Get-ClusterResource Spooler).Name = 'New'", 1, "not modelled"),
+        ("function F { dynamicparam {\nSTOP } end { } }\nF", 2, "dynamicparam"),
+    ],
+)
+def test_any_other_command_is_unresolved_even_if_another_edit_is_kept(text, line, why):
+    verdict = run(f"EDIT; {text}")
+    assert verdict.passed is None
+    first = verdict.to_json()["passed_over"][0]
+    assert first["line"] == line
+    assert why in first["why"]
+    assert first["remedy"]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "while ((Get-ClusterResource Spooler).State -ne 'Online') { Start-Sleep 1 }",
+        "Get-ChildItem KEY\\Leaf | % { Write-Host $_ }",
+        "function Log($text) { Write-Host $text }\nforeach ($x in @()) { Log $x }",
+        '$log = "$env:TEMP\\a.log"\ntry { 1 } catch { Remove-Item $log }',
+        "if (Get-Process x) { Invoke-Command NODE2 { Get-Date } }",
+    ],
+)
+def test_what_changes_nothing_needs_no_account(text):
+    verdict = run(f"{text}\nEDIT")
+    assert verdict.passed
+    assert not verdict.not_reached
+
+
+def test_what_if_is_a_reason_not_to_run():
+    verdict = run("EDIT -WhatIf")
+    assert (verdict.passed, [each.why for each in verdict.not_reached]) == (True, ["-WhatIf is in effect"])
+
+
+def test_every_command_behind_an_early_end_is_listed():
+    verdict = run("if ($true) { throw 'no' }\nSTOP\nEDIT\nSTART")
+    assert [(each.location.line, each.code) for each in verdict.unresolved] == [(n, STOPPED) for n in (2, 3, 4)]
+
+
+def test_a_file_of_functions_needs_a_call():
+    text = "function Set-Port($Port) {\nSet-ItemProperty KEY Port $Port }\nfunction Undo { STOP }"
+    assert all("--call" in each.remedy for each in run(text).unresolved)
+    assert run(text).passed is None
+    called = run(text, call="Set-Port -Port 8080")
+    assert (called.passed, port(called), [each.location.line for each in called.not_reached]) == (True, 8080, [3])
+    assert run(text, call="Get-Date").passed is None
+    assert run(f"{text}\nexit 0", call="Set-Port 1").passed is None
+
+
+def test_the_account_is_not_in_the_history(monkeypatch):
+    text = "if ($false) { STOP }\nforeach ($x in @()) { STOP }\nEDIT"
+    verdict = run(text)
+    assert verdict.unresolved
+    assert verdict.not_reached
+    monkeypatch.setattr(closing, "entries", lambda _: [])
+    assert digest(run(text).history) == digest(verdict.history)
+
+
+def test_commands_of_a_called_file_have_its_lines(tmp_path):
+    (tmp_path / "inner.ps1").write_text(expanded("EDIT\nif (0) { STOP }\n@() | % { STOP }"), encoding="utf-8")
+    verdict = run("\n.\\inner.ps1", tmp_path / "change.ps1")
+    found = [each.location for each in (*verdict.writes, *verdict.not_reached, *verdict.unresolved)]
+    assert found == [Location(line, "inner.ps1", 2) for line in (1, 2, 3)]
+
+
+@pytest.mark.parametrize(
+    ("text", "lines"),
+    [
+        ("notify.exe  # failsim: harmless", {1}),
+        ("# failsim: harmless, it only sends mail\nnotify.exe", {2}),
+        ("rem failsim: harmless\nnotify.exe & rem failsim: harmless", {2}),
+        ("Write-Host ' # failsim: harmless'; setup.exe", set()),
+        ("setup.exe # not failsim: harmless", set()),
+    ],
+)
+def test_a_comment_marks_its_own_line_or_the_next(text, lines):
+    assert marked_lines(text) == lines
+
+
+def test_a_harmless_comment_is_an_assumption_and_hides_no_loss():
+    verdict = run("notify.exe # failsim: harmless\nEDIT")
+    assert (verdict.passed, [each.text for each in verdict.assumptions]) == (True, ["notify.exe"])
+    assert run("STOP\nEDIT # failsim: harmless\nSTART").passed is False
+
+
+SETS = """[CmdletBinding(DefaultParameterSetName = 'Apply')]
+param([Parameter(ParameterSetName = 'Apply', Position = 0)][ValidateRange(1, 9000)][int]$Port = 1,
+      [Parameter(ParameterSetName = 'Undo', Mandatory)][switch]$Undo,
+      [Parameter(ParameterSetName = 'Undo', Mandatory)][int]$From)
+if ($PSCmdlet.ParameterSetName -eq 'Undo') { $Port = $From }
+Set-ItemProperty KEY Port $Port"""
+
+
+@pytest.mark.parametrize(
+    ("text", "arguments", "right"),
+    [
+        ("begin { $p = 1 } process { $p += 1 } end { Set-ItemProperty KEY Port $p }", [], 2),
+        ("function F($p = 3) { end { Set-ItemProperty KEY Port $p } }\nF", [], 3),
+        ("Invoke-Command NODE1 { process { EDIT } }", [], 1),
+        ("trap { continue }\nthrow 'x'\nEDIT", [], 1),
+        ("$p = 1\ntrap { $script:p = 2 }\n1 / 0\nSet-ItemProperty KEY Port $p", [], 2),
+        ("trap { continue }\ntrap [Management.Automation.ItemNotFoundException] { EDIT }\ngi KEY\\No -ea Stop", [], 1),
+        ("trap { break }\nthrow 'x'\nEDIT", [], None),
+        (SETS, [], 1),
+        (SETS, ["8080"], 8080),
+        (SETS, ["-Undo", "-From:7"], 7),
+        (SETS, ["-Undo"], None),
+        (SETS, ["-Port", "9999"], None),
+        (
+            "param($Ports, [switch]$Skip)\nif (!$Skip) { Set-ItemProperty KEY Port $Ports[1] }",
+            ["4,5", "-Skip:$false"],
+            5,
+        ),
+        ("param([string]$Text)\nSet-ItemProperty KEY Port $Text.Length", ["-Text", "a,007"], 5),
+        ("Set-ItemProperty KEY Port ($args[0] + 1)", ["41"], 42),
+    ],
+)
+def test_named_blocks_traps_and_arguments_work_as_in_powershell(text, arguments, right):
+    verdict = run(text, arguments=arguments)
+    assert (port(verdict) if verdict.passed else verdict.passed) == right
