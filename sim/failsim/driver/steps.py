@@ -21,9 +21,12 @@ from failsim.driver.reached import KEYS
 from failsim.driver.registry_commands import begin_edits
 from failsim.driver.scripts import Begin, RunScript
 from failsim.driver.world import Landings, Performers, World
-from failsim.history.account import Location
+from failsim.history import events
+from failsim.history.account import Entry, Location, Status
+from failsim.scenario.cluster_names import NAME_IT, is_certainly_this, why_other
 from failsim.scenario.command import FOREVER, STATE_WAIT, AddCheckpoints, Command, RegistryRequest, SetParameters, Shell
 from failsim.scenario.model import After, App, At, Do, Fault, Script, Step
+from failsim.shells.surroundings import names_of
 from msgspec import Struct
 from msgspec.structs import replace
 
@@ -169,6 +172,11 @@ def _type(world: World, running: Running, effect: Type) -> Asked:
     act = step.act
     assert isinstance(act, Do | App)
     command = act.commands[effect.command]
+    why = _other_cluster(world, effect) if command.cluster else ""
+    if why:
+        node, line, number = node_for(world, act, command), step.place.line, effect.index + 1
+        world.recorder.ledger.note(Entry(Status.UNRESOLVED, Location(line), command.text, why, NAME_IT, number))
+        return Asked(world.emit(events.PassedOver, node, step=number, line=line, text=command.text, why=why), node)
     if isinstance(act, App) or isinstance(command.request, RegistryRequest | SetParameters):
         asked = begin_edits(world, effect.index, act, command)
     else:
@@ -178,6 +186,15 @@ def _type(world: World, running: Running, effect: Type) -> Asked:
     if command.shell is Shell.CLUSTER and asked.wait == STATE_WAIT and not _is_followed(world, effect):
         return replace(asked, wait=None)
     return asked
+
+
+def _other_cluster(world: World, effect: Type) -> str:
+    """Why a command is not for the simulated cluster; empty: it is. The first name in any step is taken as its own."""
+    act, names = world.steps[effect.index].act, names_of(world.plan)
+    assert isinstance(act, Do)
+    used = (each.cluster for step in world.steps if isinstance(step.act, Do) for each in step.act.commands)
+    first = next((name for name in used if not is_certainly_this(name, names)), "")
+    return why_other(act.commands[effect.command].cluster, first, names)
 
 
 def _is_followed(world: World, effect: Type) -> bool:
