@@ -140,7 +140,10 @@ def owner_conditions(file: str | Path, cluster: Scenario, **options: Any) -> tup
 
     Empty if the procedure passes with every owner, or does not pass at all. Raises as `runbook` does.
     """
-    rehearse = partial(runbook, file, **{**options, "any_owner": False})
+
+    def rehearse(under: Scenario) -> Scenario:
+        return runbook(file, under, **{**options, "any_owner": False})
+
     return other_owners(rehearse(cluster), cluster, rehearse, every=True).conditions
 
 

@@ -156,6 +156,9 @@ def runbook(
     cmdlets, for cmd.exe or PowerShell; '-' reads standard input. 'timeout', 'Start-Sleep' and 'Enter-PSSession' are
     understood, prompts and remarks passed over. After the last line the node that hosts what was changed loses power.
 
+    ARGUMENTS, after '--', are passed to the script. To skip one unsupported line, put the comment 'failsim: harmless'
+    on or above it.
+
     Of a scenario, the cluster, its registries and the faults of 'may' are taken, not its steps. Status 0: every write
     survives, or a later line replaces it; 1: one is undone, also where a later line makes it again, and its line is
     named; 3: a line was not run, so nothing is promised, or --check has not decided it.
@@ -198,7 +201,7 @@ def runbook(
         found = rehearse(text)
     for line in found.remarks:
         note(line)
-    if out is not None:
+    if out is not None and not any_owner:
         _write(out, found)
     result = explore(found) if every else None
     verdict = None if every else api.run(found, seed=seed, policy=policy)
@@ -217,8 +220,8 @@ def runbook(
             )
     if any_owner and worst is not None:
         found, result, verdict = worst, explore(worst) if every else None, None
-        if out is not None:
-            _write(out, found)
+    if out is not None and any_owner:
+        _write(out, found)
     meanwhile: dict[str, Check] = {}
     for what, other in disturbances(found, policy) if disturbed else ():
         if not any(each is not None and each.interrupted for each in (result, *meanwhile.values())):

@@ -58,12 +58,17 @@ def supplied(
     if call is not None and not call.strip():
         raise InputError("call", "is empty; give a command, such as 'Set-Port -Port 8080'")
     names = (harmless,) if isinstance(harmless, str) else tuple(dict.fromkeys(harmless))
-    return Inputs(
+    inputs = Inputs(
         tuple(map(str, arguments)),
         (call or "").strip(),
         {_variable(name): str(value) for name, value in (env or {}).items()},
         tuple(map(_declared, names)),
     )
+    for key, value in as_keys(inputs).items():
+        texts = [value] if isinstance(value, str) else [*value, *(value.values() if isinstance(value, dict) else ())]
+        if re.search("[\ud800-\udfff]", "".join(texts)):  # bytes that Python could not decode (PEP 383)
+            raise InputError(key, "has bytes that are not valid text; check the encoding of the terminal")
+    return inputs
 
 
 def _variable(name: str) -> str:
