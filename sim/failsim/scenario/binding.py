@@ -84,7 +84,8 @@ def bind(cmdlet: Cmdlet, arguments: Iterable[Argument]) -> Bound:
         elif argument.value is NO_VALUE:  # not modelled, so it is not known whether it takes a value
             argument = replace(argument, value=True)
         _put(bound, cmdlet, parameter or argument.name, argument)
-    free = [each for each in cmdlet.positions if each not in bound.given]
+    taken = {*bound.given, *(["Path"] if "LiteralPath" in bound.given else [])}  # it takes the position of -Path
+    free = [each for each in cmdlet.positions if each not in taken]
     for index, argument in enumerate(positional):
         if free:
             # A script block selects the parameter set in which it comes first.

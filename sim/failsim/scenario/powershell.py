@@ -362,7 +362,7 @@ def _given(call: _Call, piped: Argument | None = None) -> Given:
     for parameter, argument in bound.given.items():
         if parameter == "WhatIf":
             raise MoreError("-WhatIf changes nothing; leave it out", argument.offset)
-        if parameter in entry.shell_only or parameter not in (*entry.modelled, *_ONLY_SHOWN):
+        if parameter in entry.shell_only or parameter not in (*entry.spellings.values(), *_ONLY_SHOWN):
             raise MoreError(f"-{argument.name or parameter} of {name} is worked out by PowerShell", argument.offset)
         word = _word(argument)
         several = isinstance(argument.value, list) and parameter not in _LISTS
