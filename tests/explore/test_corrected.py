@@ -24,7 +24,10 @@ def test_what_loses_something_is_put_right(procedure):
     )
     assert {each.text for each in verdict.passed_over} <= {each.text for each in first.passed_over}
     again = failsim.run(failsim.runbook(procedure.file, failsim.loads(procedure.cluster), text=text, on=procedure.on))
-    assert status([again]) == (3 if verdict.passed_over else 0)
+    assert all(write.survives for write in again.writes)
+    # A command that the cluster already rejects in the original text is not corrected, and still fails the procedure.
+    rejected = any(each.subject == "commands" for each in first.failed) and again.failed
+    assert status([again]) == (1 if rejected else 3 if verdict.passed_over else 0)
 
 
 OFF, ON = 'cluster res "Mail Relay" /offline', 'cluster res "Mail Relay" /online'

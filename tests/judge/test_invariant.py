@@ -41,6 +41,7 @@ def run(*lines: str, file: str = "change.ps1", cluster: str = CLUSTER) -> Verdic
         ((port(1, "B"), port(80, "B")), 1),
         ((port(1, "B"), port(2, "B"), port(80, "B"), "Move-ClusterGroup G -Node B"), 1),
         ((STOP, port(1), port(80), START), 2),
+        ((port(1), port(80), REMOVE), 1),
         ((STOP, port(1), port(80), START, port(2), "Start-Sleep 5"), 2),
         ((port(1), port(80), STOP, port(1), port(80), START), 4),
         ((r"reg add \\B\HKLM\SOFTWARE\R /v New /d 1 /f", r"reg delete \\B\HKLM\SOFTWARE\R /v New /f"), 1),
@@ -63,7 +64,7 @@ def test_a_superseded_write_does_not_hide_a_loss(lines: tuple[str, ...], line: i
         (port(1, "B"), port(2, "B"), port(1), port(2)),
         (port(80, "B"), port(2, "B"), port(2)),
         (STOP, REMOVE, port(1), port(2), ADD, START),
-        (REMOVE, port(1), port(1, "B"), port(2), port(2, "B")),
+        (port(1), port(1, "B"), port(2), port(2, "B"), REMOVE),
         ("cluster res R /priv Port=1", "cluster res R /priv Port=2"),
     ],
 )

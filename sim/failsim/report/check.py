@@ -148,7 +148,8 @@ def _account(document: Document, out: Console) -> None:
 
 
 def _where(entry: Document) -> str:
-    return str(Location(entry.get("called_line", entry["line"]), entry.get("called_file", "")))
+    called = "called_file" in entry
+    return str(Location(entry["called_line"], entry["called_file"]) if called else Location(entry["line"]))
 
 
 def show_disturbed(documents: dict[str, Document], out: Console) -> None:
