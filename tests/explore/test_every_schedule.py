@@ -6,6 +6,8 @@ import io
 from pathlib import Path
 
 import failsim
+import pytest
+from failsim.cli import main
 from failsim.explore.check import Check, check
 from failsim.explore.disturbances import disturbed
 from failsim.explore.lossmap import loss_map
@@ -101,6 +103,19 @@ def test_a_command_that_a_disturbance_rejects_is_tolerated() -> None:
     assert result.passed
     strict = failsim.loads(result.scenario.text.replace("survive-unless-rejected", "survive"))
     assert {line.split(": ")[0] for line in check(strict).failing} == {"commands"}
+
+
+@pytest.mark.parametrize(
+    ("text", "code"),
+    [(EDIT, 0), (r".\setup.exe /quiet", 3), (f"Invoke-Command B {{ {EDIT}; {EDIT.replace('81', '80')} }}", 1)],
+)
+def test_blame_passes_only_what_a_run_passes(text: str, code: int, tmp_path: Path, capsys) -> None:
+    file = tmp_path / "change.yaml"
+    file.write_text(failsim.runbook("change.ps1", failsim.loads(QUICK), text=text).text, encoding="utf-8")
+    with pytest.raises(SystemExit) as end:
+        main(["blame", str(file)])
+    assert end.value.code == code
+    assert ("no labelled write is lost" in capsys.readouterr().out) is (code == 0)
 
 
 def test_no_tick_is_printed_next_to_a_loss() -> None:

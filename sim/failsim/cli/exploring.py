@@ -23,7 +23,8 @@ from failsim.explore.lossmap import LossMap, MapError, loss_map
 from failsim.explore.record import RecordError
 from failsim.explore.search import AT_MOST, HISTORIES, USUAL, Reduction
 from failsim.explore.sweep import SweepError
-from failsim.report.blame import show_blame
+from failsim.judge.result import decide, exit_code
+from failsim.report.blame import masked, show_blame
 from failsim.report.check import show_check
 from failsim.report.lossmap import show_map
 from failsim.report.page import exploration
@@ -143,7 +144,8 @@ def blame(
 
     Found by running the procedure again with the change made, from the smallest on; times are exact, to the
     microsecond. Where the scenario leaves something open, the change is verified over every schedule, and one that
-    holds in all of them is preferred. Status 1 where a loss is left for which none was found.
+    holds in all of them is preferred. Status 1 where a loss is left for which none was found, and 3
+    where a command is unresolved.
     """
     loaded = load(scenario, profile)
     with runs_of(loaded):
@@ -154,7 +156,8 @@ def blame(
         print_json([documents])
     else:
         show_blame(verdict, documents, console())
-    return 0 if all(found.values()) else 1
+    uncured = [label for label, cure in found.items() if cure is None]
+    return exit_code(decide(failures=[*uncured, *masked(verdict)], unresolved=verdict.unresolved))
 
 
 @click.command(

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from failsim.history.verdict import Fate
-from failsim.judge.verdict import Verdict
+from failsim.judge.advice import GONE
+from failsim.judge.expectations import MASKED
+from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.report.terminal import STYLES, command, printable, say, signs
 from rich.console import Console
 from rich.text import Text
@@ -15,10 +16,14 @@ from rich.text import Text
 def show_blame(verdict: Verdict, found: Mapping[str, dict[str, Any] | None], out: Console) -> None:
     """What was lost, by label, with its change as `Cure.to_json` writes it."""
     sign = signs(out)
-    if not found:
+    for write in masked(verdict):
+        say(out, f"{sign['bad']} {write.label}: {MASKED}; no change is searched for it", style="bold red", hang=2)
+    for line in verdict.undecided:
+        say(out, f"Not decided: {line}", style="yellow", hang=2)
+    if not (found or masked(verdict) or verdict.unresolved):
         say(out, f"{sign['ok']} no labelled write is lost or stranded", style="green")
     for label, cure in found.items():
-        lost = next(write for write in verdict.writes[label] if write.fate in (Fate.LOST, Fate.STRANDED))
+        lost = next(write for write in verdict.writes[label] if write.fate in GONE)
         cause = f" ({lost.cause})" if lost.cause else ""
         head = Text.assemble(
             (f"{sign['dot']} ", STYLES[lost.fate]),
@@ -34,6 +39,11 @@ def show_blame(verdict: Verdict, found: Mapping[str, dict[str, Any] | None], out
             say(out, extent(cure["verified"]), indent=2, hang=2, style="dim")
             if cure["smaller"]:
                 say(out, f"smaller, and not in every schedule: {cure['smaller']}", indent=2, hang=2, style="dim")
+
+
+def masked(verdict: Verdict) -> list[WriteVerdict]:
+    """The superseded writes that would have been lost otherwise."""
+    return [write for write in verdict.told if verdict.judged(write.id).masked]
 
 
 def extent(verified: dict[str, Any]) -> str:
