@@ -74,7 +74,7 @@ class Patient:
                 return Enter(_on(ResourceVerb.ONLINE, 60_000_000), "line 5")
             case 6:
                 return Clock()
-        return End(0 if answer.now > 1_000_000 else 1, "it is over")
+        return End(0 if answer.now > 1_000_000 else 1, "it is over", accounted=True)
 
 
 def _on(verb: ResourceVerb, wait: int | None = None) -> Command:
@@ -133,7 +133,7 @@ class Passer:
 
     def resume(self, answer: Answer | None) -> object:
         if self.begun:
-            return End()
+            return End(accounted=True)
         self.begun = True
         return PassOver(7, "setup.exe /quiet", "nobody knows what it changes")
 

@@ -17,7 +17,7 @@ _ABOVE = re.compile(rf"\s*{_MARKER}", re.IGNORECASE)
 _BESIDE = re.compile(rf"[\s;&|)}}]{_MARKER}", re.IGNORECASE)
 """A marker behind a command, as in `notify.exe  # failsim: harmless`."""
 
-UNACCOUNTED = "the interpreter ended without accounting for its commands; please report this as a bug in failsim"
+UNACCOUNTED = "the interpreter ended without accounting for its commands, which is a bug in failsim"
 
 
 @lru_cache(64)

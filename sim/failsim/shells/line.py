@@ -22,8 +22,9 @@ from failsim.shells.batch.programs import STARTERS
 from failsim.shells.copying import TOOLS
 from failsim.shells.disks import RunFile
 from failsim.shells.machine import Answer, Ask, End, Enter, Look, Note, PassOver, Pause, Say
+from failsim.shells.reasons import MISSING_FILE, code_of
 from failsim.shells.starting import start
-from failsim.shells.surroundings import WHETHER_THERE, Surroundings, SyntaxProblem
+from failsim.shells.surroundings import Surroundings, SyntaxProblem
 from msgspec import Struct
 from msgspec.structs import replace
 
@@ -100,7 +101,7 @@ def follows(shell: str, text: str, around: Surroundings) -> bool:
     ways = _ways(shell, text, replace(around, several=True))
     told = [ask for way in ways for ask in way or () if not isinstance(ask, Note)]
     not_run = (ask for ask in told if isinstance(ask, PassOver))
-    left = next((ask for ask in not_run if not ask.why.endswith(WHETHER_THERE)), None)
+    left = next((ask for ask in not_run if (ask.code or code_of(ask.why)) != MISSING_FILE), None)
     if left is not None and tool_of(split(left.text)[0]) in STARTERS:
         raise CommandError(left.why, max(0, text.find(left.text)))
     carries = _KEEPS.search(text) is not None or any(

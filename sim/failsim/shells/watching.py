@@ -12,9 +12,10 @@ from importlib import import_module
 
 from failsim.history.events import CHANGED_NOTHING
 from failsim.scenario.command import RegistryRequest, SetValue
+from failsim.scenario.side_effects import only_reads
 from failsim.shells.accounting import settled
-from failsim.shells.harmless import only_reads
 from failsim.shells.machine import Answer, Ask, End, Enter, Machine, PassOver, Say
+from failsim.shells.rewriting import Rewritten
 from failsim.shells.starting import SHELLS, start
 from failsim.shells.surroundings import Surroundings
 from msgspec.structs import replace
@@ -42,7 +43,7 @@ class Watched:
         self.left = left
         self.idle = left is not None
         self.beside: tuple[Enter, ...] = ()
-        self.held: Enter | None = None
+        self.held: Ask | None = None
 
     @property
     def reached(self) -> int:
@@ -105,7 +106,7 @@ def _order_matters(one: Enter, other: Enter) -> bool:
 
 def watched(shell: str, text: str, surroundings: Surroundings) -> Machine:
     """A script before its first command, with what it may be led past. Raises SyntaxProblem."""
-    machine = start(shell, text, surroundings)
+    machine = Rewritten(start(shell, text, surroundings), surroundings.names, by_hand=shell == "prose")
     changes = getattr(import_module(SHELLS[shell]), "changes", None)
     if changes is None:
         return Watched(machine, None, text, surroundings)  # prose accounts for its lines one by one
