@@ -21,6 +21,7 @@ from failsim.driver.things import look
 from failsim.driver.world import Performers, World
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
+from failsim.history.expect import Invariant
 from failsim.scenario.command import RegistryRequest, SetParameters
 from failsim.scenario.model import Do, Script
 from failsim.scenario.supplied import assumed
@@ -140,10 +141,13 @@ def _interrupted(world: World, index: int) -> None:
     """A script has gone with its node. That leaves a procedure half done; other scenarios say what they expect."""
     playing, act = world.scripts[index], world.steps[index].act
     assert isinstance(act, Script)
-    if world.recorder.expect.changes is not None:
-        why = f"{playing.node} loses power while the script runs, so the rest of it is not run"
+    invariant, where = world.recorder.expect.changes, Location(playing.machine.reached)
+    why = f"{playing.node} loses power while the script runs, so the rest of it is not run"
+    if invariant is Invariant.UNLESS_REJECTED:  # the failure is a disturbance, and the operator sees it
+        _note(world, index, Entry(Status.NOT_REACHED, where, act.name, why))
+    elif invariant is not None:
         remedy = "check the script without that fault, or run it on a node that stays up"
-        _note(world, index, Entry(Status.UNRESOLVED, Location(playing.machine.reached), act.name, why, remedy))
+        _note(world, index, Entry(Status.UNRESOLVED, where, act.name, why, remedy))
 
 
 def _answer_at_once(world: World, index: int, asked: Ask) -> Answer | None:
