@@ -10,8 +10,6 @@ from failsim.scenario.prose.naming import Thing
 from failsim.scenario.prose.places import OWNER
 from failsim.scenario.words import Names
 
-from tests.sentences.labelled import rows
-
 NAMES = Names(("SQLN1", "SQLN2"), ("Print Group",), ("Spooler",))
 PORT = "reg add HKLM\\SOFTWARE\\Contoso /v Port /t REG_DWORD /d 8080 /f"
 OFF, ON = "cluster res Spooler /offline", "cluster res Spooler /online"
@@ -319,19 +317,6 @@ def test_two_things_in_a_sentence_are_two_commands():
     ]
 
 
-@pytest.mark.parametrize("step", [row.text for row in rows("sure-printing") if row.counts])
-def test_what_could_change_the_cluster_or_counts_on_a_state_is_told(step):
-    left, command = read(f"1. {step}\n{PORT if step.endswith(':') else f'2. {PORT}'}", NAMES)
-    assert (left.line, left.text, command.text) == (1, step, PORT)
-
-
-@pytest.mark.parametrize("step", [row.text for row in rows("sure-printing") if not row.counts])
-def test_what_changes_nothing_is_not_told(step):
-    assert [each.text for each in read(f"CHG 4711 - Change the Spooler's port\n\n1. {step}\n2. {PORT}", NAMES)] == [
-        PORT
-    ]
-
-
 ROLE, SPOOLER = Thing("Group", "Print Group"), Thing("Resource", "Spooler")
 NODES = [Thing("Node", "SQLN1"), Thing("Node", "SQLN2")]
 
@@ -404,17 +389,6 @@ def told(sentence, text="CHG-77 PACS timeout\n\n1. {}\n2. MED1: {}\n"):
     return [each for each in found if not (isinstance(each, Instruction) and each.text == TIMEOUT)]
 
 
-@pytest.mark.parametrize("sentence", [row.text for row in rows("sure-hospital") if row.counts])
-def test_what_is_not_known_to_change_nothing_is_run_or_named(sentence):
-    assert told(sentence)
-    assert not told(f"// {sentence}")
-
-
-@pytest.mark.parametrize("sentence", [row.text for row in rows("sure-hospital") if not row.counts])
-def test_what_people_tell_each_other_is_not_named(sentence):
-    assert not told(sentence)
-
-
 @pytest.mark.parametrize(
     ("text", "is_remark"),
     [
@@ -428,7 +402,7 @@ def test_what_people_tell_each_other_is_not_named(sentence):
     ],
 )
 def test_a_hash_makes_a_remark_where_it_is_neither_a_heading_nor_a_step(text, is_remark):
-    assert bool(told("Crash PACS", text)) is not is_remark
+    assert bool(told("Kill PACS, then reinstall it", text)) is not is_remark
 
 
 @pytest.mark.parametrize(
@@ -455,7 +429,7 @@ def test_plain_words_for_an_operation_are_run_where_it_is_sure_what_they_mean(st
 @pytest.mark.parametrize(
     ("sentence", "is_remark"),
     [
-        ("Saturday 22:00 - 23:00, executed by J. Doe.", True),
+        ("Approved by J. Doe.", True),
         ('Test with sqlcmd -S SQL1VS,14330 -Q "select @@servername"', True),
         ("Add the trace flag to the startup parameters", True),
         ("Add the trace flag to the startup parameters as well", False),

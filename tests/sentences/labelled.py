@@ -2,8 +2,9 @@
 
 A file has those of one kind of house: first what its cluster is called, then a sentence a line. `talk`: nothing on the
 cluster changes because of it, and nothing depends on it. `counts`: all else. Where a third column is there, it has the
-commands that the sentence leads to. All are model-labelled. Nothing is learnt from `exam-...`; `sure-...` has to be
-right, and is tested.
+commands that the sentence leads to. All are model-labelled. The files `exam-*` and `sure-*` are held out: the
+classifier is never trained on them. The rules in `prose/ignoring.py` were written with
+the errors on `sure-*` in view, so only `exam-*` is an independent measure of those.
 """
 
 from __future__ import annotations
@@ -16,6 +17,8 @@ from typing import NamedTuple
 from failsim.scenario.words import Names
 
 FILES = {file.stem: file for file in sorted(Path(__file__).parent.glob("*.tsv"))}
+HELD_OUT = {kind: [name for name in FILES if name.startswith(f"{kind}-")] for kind in ("exam", "sure")}
+TRAINING = [name for name in FILES if name.partition("-")[0] not in HELD_OUT]
 
 
 class Row(NamedTuple):

@@ -1,9 +1,11 @@
-"""Learns which sentences of tickets are talk, and tells how often that is wrong (`failsim.scenario.prose.talk`).
+"""Trains the classifier that tells commentary from actions in tickets (`failsim.scenario.prose.talk`).
+
+It is trained on the `TRAINING` files alone, never on the held-out files or on the tickets of other tests.
 
 pip install -e .[learn]
-python -m tests.sentences.learn              # minutes; writes talk.json anew
-python -m tests.sentences.learn --exam       # only how good it is
-python -m tests.sentences.learn --groups     # groups the words anew as well, with a model of some 90 MB
+python -m tests.sentences.learn              # trains, and writes talk.json
+python -m tests.sentences.learn --exam       # only prints the held-out error rates
+python -m tests.sentences.learn --groups     # also clusters the words again, with a model of about 90 MB
 """
 
 from __future__ import annotations
@@ -12,22 +14,17 @@ import argparse
 import math
 import re
 from collections import Counter
-from collections.abc import Iterator
-from itertools import product
+from collections.abc import Callable, Iterable
+from functools import cache
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
-import failsim
 import msgspec
-from failsim.history.events import NO_COMMAND
 from failsim.scenario.prose import talk
-from failsim.scenario.prose.commands import Instruction
-from failsim.scenario.prose.reading import read, said
-from failsim.scenario.scripted import is_script
-from failsim.shells.surroundings import names_of
+from failsim.scenario.prose.reading import read
 
-from tests.sentences.labelled import FILES, rows
-from tests.shells.procedures import PROCEDURES
+from tests.sentences import labelled
+from tests.sentences.labelled import HELD_OUT, TRAINING, rows
 
 LEARNT = Path(talk.__file__).with_name("talk.json")
 
@@ -38,38 +35,16 @@ SIZES = (40, 150, 500)
 LEAST = 0.05
 """What says less for the one or the other is left out."""
 SCALE = 100
-OFTEN, ROUNDS = 2, 12
-"""So many times what has to be right is learnt at first, and so often it is tried again."""
+_FIRST_STEP = 3
+"""The line of the sentence in the ticket of `steps_of`."""
 
 Row = tuple[list[str], bool]
 """The words of a sentence, and whether it counts."""
 
 
-def sentences(name: str) -> Iterator[Row]:
-    """The words of each sentence of a file, and whether it counts."""
-    for row in rows(name):
-        yield talk.words(row.text, row.names, talk.Commands(row.commands, row.commands)), row.counts
-
-
-def sure(name: str) -> Iterator[Row]:
-    """What has to be right, as it is left in a ticket once all is taken out that is understood."""
-    for row, ticket in product(rows(name), ("1. {}\n2. {}", "{}\n\n{}")):
-        parts = list(said(ticket.format(row.text, row.commands), row.names))
-        if not row.counts or [text.strip() for text, _ in parts] == [row.text.strip()]:
-            yield from ((talk.words(text, row.names, commands), row.counts) for text, commands in parts)
-
-
-def procedures() -> Iterator[Row]:
-    """What is said in the procedures of the tests: where nothing is open, all is talk; what alone is open counts."""
-    for procedure in PROCEDURES:
-        if procedure.status not in (0, 3) or is_script(procedure.file):
-            continue
-        names = names_of(failsim.loads(procedure.cluster).cluster)
-        parts = [talk.words(sentence, names, commands) for sentence, commands in said(procedure.text, names)]
-        reading = read(procedure.text, names)
-        others = [each for each in (reading.steps if reading else ()) if not isinstance(each, Instruction)]
-        if procedure.status == 0 or (len(parts) == 1 and all(each.why.endswith(NO_COMMAND) for each in others)):
-            yield from ((words, procedure.status != 0) for words in parts)
+def words_of(row: labelled.Row) -> list[str]:
+    """The words of a sentence, as the classifier gets them."""
+    return talk.words(row.text, row.names, talk.Commands(row.commands, row.commands))
 
 
 def grouped(seen: list[str]) -> dict[str, str]:
@@ -88,55 +63,79 @@ def grouped(seen: list[str]) -> dict[str, str]:
     }
 
 
-def learnt(rows: list[Row], certain: list[Row], groups: Any) -> talk.Learnt:
-    """What each feature weighs. What is certain is learnt more often as long as it is wrong."""
+def learnt(rows: list[Row], groups: Any) -> talk.Learnt:
+    """The weight of each feature, by logistic regression."""
     from sklearn.feature_extraction import DictVectorizer
     from sklearn.linear_model import LogisticRegression
 
-    rows = [*rows, *certain]
     often = Counter(feature for words, _ in rows for feature in set(talk.features(words, groups)))
     vectors = DictVectorizer()
     table = vectors.fit_transform(
         [{each: 1 for each in sorted(set(talk.features(words, groups))) if often[each] > 1} for words, _ in rows]
     )
-    counted = [1.0] * (len(rows) - len(certain)) + [float(OFTEN)] * len(certain)
-    for _ in range(ROUNDS):
-        model = LogisticRegression(C=0.5, max_iter=5000).fit(table, [counts for _, counts in rows], counted)
-        weights = {"": round(SCALE * (model.intercept_[0] - math.log(RISK / (1 - RISK))))}
-        for feature, weight in zip(vectors.get_feature_names_out(), model.coef_[0], strict=True):
-            if abs(weight) >= LEAST:
-                weights[feature] = round(SCALE * weight)
-        found = talk.Learnt(dict(sorted(groups.items())), dict(sorted(weights.items())))
-        wrong = [at for at, (words, counts) in enumerate(certain) if talk.speaks_for_talk(words, found) is counts]
-        print(f"{len(wrong)} of {len(certain):,} that are certain are wrong")
-        if not wrong:
-            break
-        for at in wrong:
-            counted[len(rows) - len(certain) + at] *= 2
-    return found
+    model = LogisticRegression(C=0.5, max_iter=5000).fit(table, [counts for _, counts in rows])
+    weights = {"": round(SCALE * (model.intercept_[0] - math.log(RISK / (1 - RISK))))}
+    for feature, weight in zip(vectors.get_feature_names_out(), model.coef_[0], strict=True):
+        if abs(weight) >= LEAST:
+            weights[feature] = round(SCALE * weight)
+    return talk.Learnt(dict(sorted(groups.items())), dict(sorted(weights.items())))
+
+
+class Errors(NamedTuple):
+    """Of `actions` sentences that count, `ignored` are ignored. Of `comments` that do not, `listed` are listed."""
+
+    ignored: int
+    actions: int
+    listed: int
+    comments: int
+
+
+def errors(names: Iterable[str]) -> Errors:
+    """The errors of the classifier alone on held-out files."""
+    return _errors(names, lambda row: talk.speaks_for_talk(words_of(row), talk.learnt()))
+
+
+def errors_in_tickets(names: Iterable[str]) -> Errors:
+    """The errors of classifier and rules together, with each sentence as a step before a command."""
+    return _errors(names, lambda row: not steps_of(row))
+
+
+def steps_of(row: labelled.Row) -> list[object]:
+    """What the reader runs, checks or lists of a sentence as the first step of a ticket."""
+    reading = read(f"CHG-77\n\n1. {row.text}\n2. {row.commands}\n", row.names)
+    return [each for each in (*reading.steps, *reading.overlooked) if each.line == _FIRST_STEP]
+
+
+def _errors(names: Iterable[str], ignores: Callable[[labelled.Row], bool]) -> Errors:
+    """Sentences that the training files also contain are left out."""
+    unseen = [row for name in names for row in rows(name) if row.text.lower().strip(" .:") not in _trained()]
+    judged = Counter((row.counts, ignores(row)) for row in unseen)
+    ignored, listed = judged[True, True], judged[False, False]
+    return Errors(ignored, ignored + judged[True, False], listed, listed + judged[False, True])
+
+
+@cache
+def _trained() -> set[str]:
+    return {row.text.lower().strip(" .:") for name in TRAINING for row in rows(name)}
 
 
 def main() -> None:
-    """Learn, or only tell how good it is."""
+    """Train, then print the held-out error rates."""
     options = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    options.add_argument("--exam", action="store_true", help="only tell how good it is")
-    options.add_argument("--groups", action="store_true", help="group the words anew as well")
+    options.add_argument("--exam", action="store_true", help="only print the held-out error rates")
+    options.add_argument("--groups", action="store_true", help="also cluster the words again")
     given = options.parse_args()
     if not given.exam:
-        learn = [row for name in FILES if not name.startswith(("exam", "sure")) for row in sentences(name)]
-        certain = [*procedures(), *(row for name in FILES if name.startswith("sure") for row in sure(name))]
-        seen = {word for words, _ in [*learn, *certain] for word in words}
-        found = learnt(learn, certain, grouped(sorted(seen)) if given.groups else talk.learnt().groups)
+        learn = [(words_of(row), row.counts) for name in TRAINING for row in rows(name)]
+        seen = {word for words, _ in learn for word in words}
+        found = learnt(learn, grouped(sorted(seen)) if given.groups else talk.learnt().groups)
         LEARNT.write_bytes(msgspec.json.format(msgspec.json.encode(found), indent=0) + b"\n")
         talk.learnt.cache_clear()
-        print(f"{len(learn) + len(certain):,} sentences, {len(found.weights):,} weights")
-    for name in FILES:
-        if name.startswith("exam"):
-            judged = [(counts, talk.speaks_for_talk(words, talk.learnt())) for words, counts in sentences(name)]
-            missed = [talks for counts, talks in judged if counts]
-            alarms = [not talks for counts, talks in judged if not counts]
-            print(f"{name}: {sum(missed)} of {len(missed)} that count are taken for talk,", end=" ")
-            print(f"{sum(alarms)} of {len(alarms)} that are talk are not")
+        print(f"{len(learn):,} sentences, {len(found.weights):,} weights")
+    for kind, names in HELD_OUT.items():
+        for how, measure in (("classifier alone", errors), ("with the rules", errors_in_tickets)):
+            ignored, actions, listed, comments = measure(names)
+            print(f"{kind}, {how}: {ignored} of {actions} actions ignored, {listed} of {comments} comments listed")
 
 
 if __name__ == "__main__":

@@ -427,11 +427,13 @@ PROCEDURES = [each._replace(text=_text(each.text)) for each in (*BATCH, *PROSE, 
 def _of_the_field() -> Iterator[Procedure]:
     """Tickets, plans and scripts as their authors saved them, in `field/`."""
     folder = Path(__file__).with_name("field")
+    inconclusive = (folder / "inconclusive.list").read_text("utf-8").splitlines()[1:]
     for file, right in json.loads((folder / "right.json").read_text("utf-8")).items():
         lines = {int(line): fate for line, fate in right["lines"].items()}
         cluster = (folder / f"{right['cluster']}.cluster").read_text("utf-8")
         text = (folder / file).read_text("utf-8")
-        yield Procedure(file, cluster, lines, right["status"], right["why"], text, right.get("on"))
+        status = 3 if file in inconclusive else right["status"]
+        yield Procedure(file, cluster, lines, status, right["why"], text, right.get("on"))
 
 
 PROCEDURES += _of_the_field()

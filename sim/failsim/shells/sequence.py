@@ -7,21 +7,27 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Any
 
+from failsim.history.account import Entry, Location, Status
 from failsim.registry import EMPTY
 from failsim.scenario.command import (
+    AddCheckpoints,
     Command,
     GroupVerb,
     NodeVerb,
     OnGroup,
     OnNode,
     OnResource,
+    RegistryRequest,
+    RemoveCheckpoints,
     Request,
     ResourceVerb,
+    SetParameters,
 )
 from failsim.scenario.command import Shell as Tool
 from failsim.scenario.prose.attached import attached
-from failsim.scenario.prose.commands import Claim, Instruction, Left, is_powershell
+from failsim.scenario.prose.commands import Claim, Guess, Instruction, Left, Said, changing, is_powershell
 from failsim.scenario.prose.doubts import doubted
+from failsim.scenario.prose.leftovers import SETTLE_SENTENCE
 from failsim.scenario.prose.naming import Thing
 from failsim.scenario.prose.page import RESTARTS, page_of
 from failsim.scenario.prose.places import OWNER
@@ -30,7 +36,9 @@ from failsim.scenario.prose.terminal import session
 from failsim.scenario.typed import LEAVES, SESSION, as_in_a_file
 from failsim.scenario.words import Names, find
 from failsim.shells.disks import Disks
-from failsim.shells.machine import Answer, Ask, End, Enter, Look, Machine, PassOver, Pause, Say
+from failsim.shells.exposure import exposure, next_look
+from failsim.shells.harmless import only_reads
+from failsim.shells.machine import Answer, Ask, End, Enter, Look, Machine, Note, PassOver, Pause, Say
 from failsim.shells.starting import start
 from failsim.shells.surroundings import Surroundings
 from msgspec import Struct
@@ -40,13 +48,21 @@ from msgspec.structs import replace
 class Part(Struct, frozen=True):
     """A text for one shell; other lines than its own are empty. `node` None: where everything is typed.
 
-    `suffix`: what the names of its writes end in.
+    `suffix`: what the names of its writes end in. `guesses`: the ignored sentences between its commands, each with the
+    lines of the commands before and after it.
     """
 
     text: str
     powershell: bool
     node: str | None = None
     suffix: str = ""
+    guesses: tuple[tuple[int, Guess, int], ...] = ()
+
+    def due(self, last: int, line: int | None) -> Iterator[Guess]:
+        """The guesses between a command on line `last` and the next one, on `line`; None: there is no other."""
+        for before, guess, after in self.guesses:
+            if last <= before and (last < after if line is None else after <= line and not last < before == line):
+                yield guess
 
 
 class Given(Struct, frozen=True):
@@ -56,7 +72,27 @@ class Given(Struct, frozen=True):
     pieces: int
 
 
-Piece = Part | PassOver | Claim | Given
+class Ticket(Struct, frozen=True):
+    """`first`: the first line that is not empty, on `line`. `words`: the text and its commands in lower case.
+
+    `guessed`: the classifier ignores a sentence. Without a registry change, that sentence may be the change.
+    """
+
+    line: int = 1
+    first: str = ""
+    words: str = ""
+    guessed: bool = False
+
+
+NO_TICKET = Ticket()
+
+Step = Instruction | Left | Guess
+Piece = Part | PassOver | Claim | Given | Note | Guess
+
+_EDITS = RegistryRequest | SetParameters | AddCheckpoints | RemoveCheckpoints
+_UNSURE = "this sentence was not understood, and an edit at this point would be lost"
+_NO_CHANGE = "no registry change in this ticket was understood"
+_WRITE_COMMAND = "write the change as a command, or as 'set VALUE to 5 in KEY'"
 
 WAITS, AT_MOST = 10_000_000, 60
 """Whoever counts on a state looks every ten seconds, for ten minutes."""
@@ -66,14 +102,22 @@ class Sequence:
     """Types one part after the other. `group`: the role that OWNER hosts; `looked`: how often, for a claim.
 
     `ended`: the shells that stand open, by their nodes and what they are: the next part is typed there.
+    `queue`: what is asked before anything else; `answers`: what the cluster has said for the guesses in it.
+    `last`: the line of the running part's last command. `understood`: see `_settles`.
     """
 
-    __slots__ = ("asked", "at", "disks", "ended", "group", "inner", "looked", "node", "parts", "status", "surroundings")
+    __slots__ = (
+        *("accounted", "answers", "asked", "at", "disks", "ended", "group", "inner", "last", "looked", "node"),
+        *("parts", "queue", "status", "surroundings", "ticket", "understood"),
+    )
 
-    def __init__(self, parts: tuple[Piece, ...], surroundings: Surroundings, group: str | None) -> None:
+    def __init__(
+        self, parts: tuple[Piece, ...], surroundings: Surroundings, group: str | None, ticket: Ticket = NO_TICKET
+    ) -> None:
         self.parts = parts
         self.surroundings = surroundings
         self.group = group
+        self.ticket = ticket
         self.at = 0
         self.inner: Machine | None = None
         self.asked = False
@@ -82,20 +126,28 @@ class Sequence:
         self.status = 0
         self.disks = Disks(surroundings.names.nodes)
         self.ended: dict[tuple[str, bool], Machine] = {}
+        self.queue: tuple[Guess | Ask, ...] = ()
+        self.answers: tuple[Answer, ...] = ()
+        self.last = 0
+        self.accounted = True
+        self.understood = False
 
     @property
     def reached(self) -> int:
         """The line that is typed now, or that counts on a state."""
         if self.inner is not None:
             return self.inner.reached
-        part = self.parts[min(self.at, len(self.parts) - 1)] if self.parts else None
+        later = (part for part in self.parts[self.at :] or self.parts[::-1] if not isinstance(part, Guess | Note))
+        part = next(later, None)
         return part.line if isinstance(part, PassOver | Claim) else 1
 
     def copy(self) -> Sequence:
         """The same at the same point."""
-        other = Sequence(self.parts, self.surroundings, self.group)
+        other = Sequence(self.parts, self.surroundings, self.group, self.ticket)
         other.at, other.asked, other.looked = self.at, self.asked, self.looked
         other.node, other.status, other.disks, other.ended = self.node, self.status, self.disks, self.ended
+        other.queue, other.answers, other.last = self.queue, self.answers, self.last
+        other.accounted, other.understood = self.accounted, self.understood
         other.inner = None if self.inner is None else self.inner.copy()
         return other
 
@@ -104,58 +156,113 @@ class Sequence:
         self.ended = before.ended if isinstance(before, Sequence) else {}
 
     def key(self) -> object:
-        """All that its future depends on."""
+        """All that its future depends on. `queue` and `answers` are empty whenever simulated time passes."""
         return (
             self.at,
             self.asked,
             self.looked,
             self.node,
             self.status,
+            self.last,
+            self.accounted,
+            self.understood,
             None if self.inner is None else self.inner.key(),
             tuple((where, machine.key()) for where, machine in sorted(self.ended.items())),
         )
 
     def resume(self, answer: Answer | None) -> Ask:
         """Go on until one of the shells asks for something."""
+        while True:
+            if not self.queue:
+                self.queue, self.answers, answer = self._next(answer), (), None
+            ask = self._dequeued(answer)
+            answer = None
+            if ask is not None:
+                self.understood = self.understood or self._settles(ask)
+                return ask
+
+    def _dequeued(self, answer: Answer | None) -> Ask | None:
+        """The next ask of the queue. For a guess: a look at the cluster, then a note, or None if it may be ignored."""
+        head = self.queue[0]
+        if not isinstance(head, Guess):
+            self.queue = self.queue[1:]
+            return head
+        nodes = self.surroundings.names.nodes
+        if answer is not None and next_look(self.answers, nodes) is not None:
+            self.answers += (answer,)
+        look = next_look(self.answers, nodes)
+        if look is not None:
+            return look
+        self.queue = self.queue[1:]
+        why = exposure(head, self.answers, self.ticket.words)
+        return _unresolved(head.line, head.text, f"{_UNSURE}, because {why}", SETTLE_SENTENCE) if why else None
+
+    def _settles(self, ask: Ask) -> bool:
+        """Whether an ask shows that the ticket's change was found, or already makes the result inconclusive."""
+        if isinstance(ask, Enter):
+            edits = isinstance(ask.command.request, _EDITS)
+            return not only_reads(ask.command) and (edits or not self.ticket.guessed)
+        return isinstance(ask, PassOver) or (isinstance(ask, Note) and ask.entry.status is not Status.ASSUMED)
+
+    def _next(self, answer: Answer | None) -> tuple[Guess | Ask, ...]:
+        """The next asks, and the guesses that are due before them."""
         while self.at < len(self.parts):
             part = self.parts[self.at]
-            if isinstance(part, PassOver):
+            if isinstance(part, PassOver | Note | Guess):
                 self.at += 1
-                return part
+                return (part,)
             if isinstance(part, Given):
                 self.asked = not self.asked
                 if self.asked:
-                    return Look(_status(part.claim.thing))
-                self.at += 1 + (part.pieces if _instead(part.claim, answer) else 0)
-                answer = None
-                continue
-            if isinstance(part, Claim):
+                    return (Look(_status(part.claim.thing)),)
+                instead, first = _instead(part.claim, answer), self.at + 1
+                self.at = first + (part.pieces if instead else 0)
+                found: tuple[Guess | Ask, ...] = tuple(_not_reached(self.parts[first : self.at], instead))
+            elif isinstance(part, Claim):
                 ask = self._held(part, answer)
-                if ask is not None:
-                    return ask
-                answer = None
-                continue
-            if self.inner is None:
-                node = self._place(part, answer)
-                hosted = self._hosted(part)
-                if node is None and hosted is not None:
-                    return Look(_status(hosted))
-                node = node or self.surroundings.node
-                self.inner, answer = started(part, replace(self.surroundings, node=node, several=True)), None
-                if (node, part.powershell) in self.ended:
-                    self.inner.follow(self.ended[node, part.powershell])
-                self.node = node
-            self.inner.disks = self.disks
-            ask = self.inner.resume(answer)
-            self.disks = self.inner.disks
-            if not isinstance(ask, End):
-                return self._named(ask, part)
-            self.ended = {**self.ended, (str(self.node), part.powershell): self.inner}
-            self.inner, self.asked, answer, self.status = None, False, None, ask.status
-            self.at += 1
-            if ask.why:
-                return Say("", ask.why, "")
-        return End(self.status)
+                found = () if ask is None else (ask,)
+            else:
+                found = self._typed(part, answer)
+            if found:
+                return found
+            answer = None
+        if not self.understood:
+            return (_unresolved(self.ticket.line, self.ticket.first, _NO_CHANGE, _WRITE_COMMAND),)
+        return (End(self.status, accounted=self.accounted),)
+
+    def _typed(self, part: Part, answer: Answer | None) -> tuple[Guess | Ask, ...]:
+        """What the shell of a part asks for next, after the guesses that are due."""
+        if self.inner is None:
+            node = self._place(part, answer)
+            hosted = self._hosted(part)
+            if node is None and hosted is not None:
+                return (Look(_status(hosted)),)
+            node = node or self.surroundings.node
+            self.inner, answer = started(part, self._around(node)), None
+            if (node, part.powershell) in self.ended:
+                self.inner.follow(self.ended[node, part.powershell])
+            self.node, self.last = node, 0
+        self.inner.disks = self.disks
+        ask = self.inner.resume(answer)
+        self.disks = self.inner.disks
+        if isinstance(ask, Enter):
+            last, self.last = self.last, self.inner.reached
+            return (*part.due(last, self.last), self._named(ask, part))
+        if not isinstance(ask, End):
+            return (self._named(ask, part),)
+        self.ended = {**self.ended, (str(self.node), part.powershell): self.inner}
+        self.inner, self.asked, self.status = None, False, ask.status
+        self.accounted = self.accounted and ask.accounted
+        self.at += 1
+        last, self.last = self.last, 0
+        return (*part.due(last, None), *([Say("", ask.why, "")] if ask.why else []))
+
+    def _around(self, node: str) -> Surroundings:
+        """What a part finds. `--call` runs once, after the last part for PowerShell."""
+        inputs = self.surroundings.inputs
+        if inputs.call and any(isinstance(each, Part) and each.powershell for each in self.parts[self.at + 1 :]):
+            inputs = replace(inputs, call="")
+        return replace(self.surroundings, node=node, several=True, inputs=inputs)
 
     def _held(self, claim: Claim, answer: Answer | None) -> Ask | None:
         """Look whether it is so, and again for a while; None: it is."""
@@ -204,6 +311,19 @@ class Sequence:
         return found
 
 
+def _unresolved(line: int, text: str, why: str, remedy: str) -> Note:
+    return Note(Entry(Status.UNRESOLVED, Location(line), text, why, remedy))
+
+
+def _not_reached(skipped: Iterable[Piece], instead: str) -> Iterator[Note]:
+    """Notes for the changing commands that a false condition skips."""
+    for part in skipped:
+        for number, line in enumerate(part.text.split("\n") if isinstance(part, Part) else (), 1):
+            if changing(line):
+                why = f"its condition is false: {instead}"
+                yield Note(Entry(Status.NOT_REACHED, Location(number), line.strip(), why))
+
+
 def _instead(claim: Claim, answer: Answer | None) -> str:
     """How it is instead of what a text says; empty: it is so."""
     thing = answer.things[0] if answer is not None and answer.things else None
@@ -241,17 +361,27 @@ def script(text: str, surroundings: Surroundings) -> Sequence:
 
 def prose(text: str, surroundings: Surroundings) -> Sequence | None:
     """What a text with prose has typed; None: it has no prose. Raises SyntaxProblem."""
-    text, files, lines = attached(text)
+    whole = text
+    text, files, lines = attached(whole)
     surroundings = replace(surroundings, files={**surroundings.files, **files})
     found = read(text, surroundings.names, surroundings.registry or EMPTY, lines)
     if found is None:
         return None
-    placed = found._replace(steps=list(_in_sessions(found.steps, text, surroundings.names)))
-    parts = tuple(_parts(doubted(placed, page_of(text), surroundings.names, surroundings.node)))
+    ordered: list[Step] = list(found.steps)
+    for place, guess in reversed(found.guesses):
+        ordered.insert(place, guess)
+    ordered = list(_in_sessions(ordered, text, surroundings.names))
+    steps, page = [each for each in ordered if not isinstance(each, Guess)], page_of(text)
+    doubts = doubted(found._replace(steps=steps), page, surroundings.names, surroundings.node)[len(steps) :]
+    parts = (*_parts([*ordered, *doubts]), *(_unresolved(*each) for each in found.overlooked))
     for part in parts:
         if isinstance(part, Part):
             started(part, surroundings)
-    return Sequence(parts, surroundings, _role(text, surroundings.names))
+    at = next(filter(page.at, range(len(page))), 0)
+    words = "\n".join((whole, *(each.text for each in steps))).lower()
+    return Sequence(
+        parts, surroundings, _role(text, surroundings.names), Ticket(at + 1, page.at(at), words, found.guessed)
+    )
 
 
 def _role(text: str, names: Names) -> str | None:
@@ -264,7 +394,7 @@ _LEFT = re.compile(r"^[\s>*|`\d.)-]*(?:exit|Exit-PSSession)[\s|`.]*$", re.IGNORE
 """A line that leaves a session, whatever stands around it."""
 
 
-def _in_sessions(found: Iterable[Instruction | Left], text: str, names: Names) -> Iterator[Instruction | Left]:
+def _in_sessions(found: Iterable[Step], text: str, names: Names) -> Iterator[Step]:
     """The instructions; between `Enter-PSSession NODE2` and `exit` they are typed there, unless they say where."""
     exits = [text.count("\n", 0, left.end()) + 1 for left in _LEFT.finditer(text)]
     there: tuple[str, ...] = ()
@@ -279,6 +409,8 @@ def _in_sessions(found: Iterable[Instruction | Left], text: str, names: Names) -
             if node is None:
                 yield Left(each.line, typed, "to which node it leads is not known")
             until = next((line for line in exits if line > each.line), text.count("\n") + 2)
+        elif isinstance(each, Guess):
+            yield replace(each, places=(there, *each.places)) if there and each.line < until else each
         elif not there or typed.lower() not in LEAVES:
             inside = there and each.line < until and isinstance(each, Instruction) and each.nodes in ((), outside)
             yield replace(each, nodes=there) if inside else each
@@ -288,9 +420,15 @@ _GOES_ON = (" `", "^", "|", "{", "(", ",")
 """How a line ends that the next one belongs to."""
 
 
-def _parts(found: Iterable[Instruction | Left]) -> Iterator[Piece]:
+def _parts(steps: Iterable[Step]) -> Iterator[Piece]:
     """The instructions that go into one shell together: on the same node, one line below the other."""
-    found = list(found)
+    found: list[Instruction | Left] = []
+    guesses: dict[int, list[Guess]] = {}  # by the place of the step that follows them
+    for step in steps:
+        if isinstance(step, Guess):
+            guesses.setdefault(len(found), []).append(step)
+        else:
+            found.append(step)
     typed = [each for each in found if isinstance(each, Instruction)]
     variables = any(re.search(r"\$\w+\s*=", each.text) for each in typed)
     numbers = {}  # a step that is typed again begins anew
@@ -315,19 +453,27 @@ def _parts(found: Iterable[Instruction | Left]) -> Iterator[Piece]:
         return -numbers[place], None, each.given, each.nodes, shells[place]
 
     for (_, left, given, nodes, powershell), group in groupby(enumerate(found), together):
+        places = [place for place, _ in group]
+        yield from guesses.get(places[0], ())
         pieces = len(nodes) or 1
         yield from (Given(claim, pieces + len(given) - place) for place, claim in enumerate(given, 1))
         if isinstance(left, Claim):
             yield left
             continue
         if left is not None:
-            yield PassOver(left.line, left.text, left.why)
+            yield PassOver(left.line, left.text, left.why, remedy=SETTLE_SENTENCE if isinstance(left, Said) else "")
             continue
         lines: dict[int, str] = {}
-        for _, each in group:
+        for each in (found[place] for place in places):
             assert isinstance(each, Instruction)
             before = lines.get(each.line)
             lines[each.line] = each.text if before is None else f"{before}{'; ' if powershell else ' & '}{each.text}"
         text = "\n".join(lines.get(number, "") for number in range(1, max(lines) + 1))
+        between = tuple(
+            (found[place - 1].line, guess, found[place].line)
+            for place in places[1:]
+            for guess in guesses.get(place, ())
+        )
         for node in nodes or (None,):
-            yield Part(text, powershell, node, f" on {node}" if len(nodes) > 1 else "")
+            yield Part(text, powershell, node, f" on {node}" if len(nodes) > 1 else "", between)
+    yield from guesses.get(len(found), ())

@@ -4,7 +4,7 @@ $cp = @{
     RegistryCheckpoint = 'SOFTWARE\Corvane\LabLink'
 }
 Stop-ClusterResource $cp.ResourceName
-Remove-ClusterCheckpoint @cp -Force
+Remove-ClusterCheckpoint $cp.ResourceName -CheckpointName $cp.RegistryCheckpoint -RegistryCheckpoint -Force
 Set-ItemProperty -Path ('HKLM:\' + $cp.RegistryCheckpoint) -Name SpoolDir -Value 'M:\Spool'
 Add-ClusterCheckpoint @cp
 Start-ClusterResource $cp.ResourceName

@@ -40,15 +40,26 @@ class Said(Left, frozen=True, kw_only=True):
     """A clause of which is asked, once all commands of the text are known, whether it is talk.
 
     `clause`: of the line `text`; `behind`: the commands that it introduces; `title`: it heads the text.
+    `places`: the sets of nodes on which an edit in it could be made. `value`: it names a value that is open in regedit.
     """
 
     clause: str
     behind: str = ""
     title: bool = False
+    places: tuple[tuple[str, ...], ...] = ()
+    value: bool = False
 
     def commands(self, every: str) -> Commands:
         """Those of which it speaks; `every`: all of the text."""
         return Commands(every if self.title else self.behind, f"{every}\n{self.behind}", self.title)
+
+
+class Guess(Struct, frozen=True):
+    """A clause that only the classifier takes for commentary. `places`: as in `Said`."""
+
+    line: int
+    text: str
+    places: tuple[tuple[str, ...], ...] = ()
 
 
 class Instruction(Struct, frozen=True):

@@ -31,7 +31,10 @@ MARK = re.compile(
 )
 """What stands before a step: its number, a bullet, a box to tick, the time of day."""
 
-_HEADING = re.compile(r"(#{1,6})\s+\S|h([1-6])\.\s|(?P<loud>[A-Z][A-Z0-9 &/-]{3,}\Z)|(?P<bold>(\*\*|__)\S.*\5:?\s*\Z)")
+_HEADING = re.compile(
+    r"(#{1,6})\s+\S|h([1-6])\.\s|(?P<equals>={2,6})[^=]+=+\Z"
+    r"|(?P<loud>[A-Z][A-Z0-9 &/-]{3,}\Z)|(?P<bold>(\*\*|__)\S.*\6:?\s*\Z)"
+)
 _UNDERLINE = re.compile(r"([-=~*])\1{2,}\s*\Z")
 UNDERLINED = {"=": 7, "-": 8, "~": 8, "*": 8}
 
@@ -132,7 +135,8 @@ def level(lines: Sequence[str], at: int) -> int:
     found = _HEADING.match(lines[at].strip())
     if found is None:
         return 0
-    return len(found[1]) if found[1] else int(found[2]) if found[2] else 9 if found["loud"] else 10
+    signs = found[1] or found["equals"]
+    return len(signs) if signs else int(found[2]) if found[2] else 9 if found["loud"] else 10
 
 
 def cells_of(line: str) -> list[str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
+from itertools import dropwhile, islice, takewhile
 from typing import NamedTuple
 
 from failsim.history.events import NO_COMMAND
@@ -12,21 +13,24 @@ from failsim.scenario.prose.acting import done
 from failsim.scenario.prose.claims import claimed
 from failsim.scenario.prose.commands import (
     Claim,
+    Guess,
     Instruction,
     Left,
     Said,
     changing,
 )
 from failsim.scenario.prose.doing import does
+from failsim.scenario.prose.ignoring import is_caption, is_commentary, is_formal
+from failsim.scenario.prose.leftovers import Overlooked, leftovers
 from failsim.scenario.prose.naming import Thing
+from failsim.scenario.prose.output import is_success
 from failsim.scenario.prose.page import Page
-from failsim.scenario.prose.places import ANY, OUTSIDE, by_role, only_says_where
-from failsim.scenario.prose.talk import is_talk
+from failsim.scenario.prose.places import ANY, OUTSIDE, OWNER, by_role, nodes_of, only_says_where
 from failsim.scenario.prose.windows import Editor
 from failsim.scenario.words import Names
 from msgspec.structs import replace
 
-_SHOWS = re.compile(r"(?<=\S)\s+(?:->|=>|\u2192)\s[^\"']*\Z")
+_SHOWS = re.compile(r"(?<=\S)\s+(?:->|=>|<--|\u2192)\s[^\"']*\Z")
 """What a plan expects behind a command: `reg query ... -> 104`."""
 
 EDITS = re.compile(
@@ -47,6 +51,13 @@ _PLACEHOLDER = re.compile(r"\{\{[^{}]*\}\}|(?<=[\\\s\"=])<[A-Za-z][\w -]*>|\[(?:
 _SETS = re.compile(r"\W*[A-Z]\w+\s*[:=]\s*\S+\s*")
 """`Port: 8080`, said to somebody who has the key before him."""
 
+_HAS_DATA = re.compile(r"\s[A-Z]\w+\s+is\s+\d")
+
+_NUMBER = re.compile(r" -Value '?(0*[1-9a-f][\da-f]+|[a-f])'?(?= -Type [DQ]Word\Z|\Z)", re.IGNORECASE)
+"""Data whose meaning depends on the base."""
+
+_HEXADECIMAL = re.compile(r"(?<!=)\b(?:hex|hexadecimal|base[ -]16)\b", re.IGNORECASE)
+
 OTHER_CASE = "[for another case: not run]"
 """What stands behind the heading, the condition and the commands of a plan for a failure."""
 
@@ -57,11 +68,16 @@ class Reading(NamedTuple):
     """What is typed or told, in order, and what is taken for talk.
 
     `apart`: the lines, from 1, that a terminal has shown or that are for another case.
+    `guesses`: what only the classifier ignores, except captions, each with the number of steps before it.
+    `guessed`: the classifier ignores anything, captions included. `overlooked`: other lines that are unresolved.
     """
 
     steps: list[Instruction | Left]
     talk: list[Said]
     apart: frozenset[int]
+    guesses: tuple[tuple[int, Guess], ...] = ()
+    guessed: bool = False
+    overlooked: tuple[Overlooked, ...] = ()
 
 
 class Notes:
@@ -69,6 +85,7 @@ class Notes:
 
     `about`: what was named last; `not_run`: in which plan for a failure the line `at` is; `given`: its conditions.
     `talk`: what is so by its place. `plan`: the lines that are for a failure beyond doubt, while `not_run`.
+    `apart`: the lines, from 1, that a terminal has shown; `spared`: those that are for another case.
     `heard`: the commands from `at` on that were taken, or excused.
     """
 
@@ -85,6 +102,7 @@ class Notes:
         self.out: list[Instruction | Left] = []
         self.talk: list[Said] = []
         self.apart: set[int] = set()
+        self.spared: set[int] = set()
         self.plan = range(0)
         self.heard = Counter[str]()
 
@@ -104,7 +122,7 @@ class Notes:
             self.heard -= there
         self.heard.clear()
         if self.not_run is not None:
-            self.apart.update(range(self.at + 1, min(after, len(self.page)) + 1))  # a fence may never close
+            self.spared.update(range(self.at + 1, min(after, len(self.page)) + 1))  # a fence may never close
 
     def hear(self, text: str) -> None:
         """Take the commands in a text as dealt with."""
@@ -133,6 +151,15 @@ class Notes:
                 self.leave(at, "the role has moved since its node was named: on which that is typed is not known")
             self.out.append(Instruction(at + 1, text.rstrip(), where, powershell, self.given))
 
+    def take_edit(self, at: int, command: str) -> None:
+        """Take an edit that is described in words, unless its number may be hexadecimal."""
+        number = _NUMBER.search(command)
+        if number is not None and self.not_run is None and _may_be_hexadecimal(number[1], self.page, at):
+            why = f"{number[1]} may be hexadecimal; write 0x{number[1]} or '{number[1]} (decimal)'"
+            self.leave(at, why)
+        else:
+            self.take(at, command, powershell=True)
+
     def has_moved(self, at: int) -> bool:
         """Whether a role has moved since a node was last called the active or the passive one."""
         moves = [each.line for each in self.out if isinstance(each, Instruction) and does("move", each.text)]
@@ -160,8 +187,23 @@ class Notes:
                     clause=text,
                     behind=behind,
                     title=self.page.is_title(at),
+                    places=self.places(text),
+                    value=self.editing and self.names_a_value(text),
                 )
             )
+
+    def names_a_value(self, text: str) -> bool:
+        """Whether a text names a value of the key that is open in regedit, or gives data for one."""
+        return any(map(self.editor.knows, re.findall(r"\b[A-Z]\w+", text))) or _HAS_DATA.search(text) is not None
+
+    def places(self, text: str) -> tuple[tuple[str, ...], ...]:
+        """The nodes on which the ticket has an edit made at this point, and those that a sentence names itself."""
+        last = next((each.nodes for each in reversed(self.out) if isinstance(each, Instruction)), ())
+        here = self.where or last
+        if here and here[0].startswith(OWNER) and self.has_moved(self.at):
+            here = (ANY,)
+        named = () if self.page.is_first(self.at) else nodes_of(f"On {text}", self.names)
+        return tuple(each for each in (here, () if named == (ANY,) else named) if each not in ((), (OUTSIDE,)))
 
     def claims(self, at: int, text: str, about: tuple[Thing, ...] = ()) -> list[Claim]:
         """What a text says is so."""
@@ -172,11 +214,20 @@ class Notes:
         told = {each.line for each in self.out if type(each) is Left}
         every, talk = self.every, list(self.talk)
         steps: list[Instruction | Left] = []
-        for each in self.out:
+        guesses: list[tuple[int, Guess]] = []
+        guessed = False
+        typed = {each.line for each in self.out if isinstance(each, Instruction)}
+        for place, each in enumerate(self.out):
             if not isinstance(each, Said):
                 steps.append(each)
-            elif is_talk(each.clause, self.names, each.commands(every)):
+            elif is_commentary(
+                each, self.names, every, step=each.line not in typed and self.page.is_marked(each.line - 1)
+            ):
                 talk.append(each)
+                if not (is_success(self.page.at(each.line - 1)) or is_formal(each, self.page, self.names, every)):
+                    guessed = True
+                    if not is_caption(each, self.page, self.next_commands(place)):
+                        guesses.append((len(steps), Guess(each.line, each.text, each.places)))
             elif each.line not in told:
                 told.add(each.line)
                 said = each.clause.strip()
@@ -186,12 +237,35 @@ class Notes:
             spared = [each for each in talk if each.clause.endswith(OTHER_CASE) and changing(each.clause)]
             steps += [Left(each.line, each.text, UNSURE) for each in spared]
             talk = [each for each in talk if each not in spared]
-        return Reading(steps, sorted(talk, key=lambda each: each.line), frozenset(self.apart))
+        overlooked = leftovers(self.page, self.names, steps, talk, self.spared)
+        told |= {each.line for each in overlooked}
+        talk = sorted(
+            (each for each in talk if each.line not in {one.line for one in overlooked}), key=lambda each: each.line
+        )
+        guesses = [(place, each) for place, each in guesses if each.line not in told | self.spared]
+        return Reading(steps, talk, frozenset(self.apart | self.spared), tuple(guesses), guessed, tuple(overlooked))
+
+    def next_commands(self, place: int) -> list[Instruction]:
+        """The first run of instructions after a place in `out`."""
+        later = dropwhile(lambda each: not isinstance(each, Instruction), islice(self.out, place + 1, None))
+        return [
+            each for each in takewhile(lambda each: not isinstance(each, Said), later) if isinstance(each, Instruction)
+        ]
 
     @property
     def every(self) -> str:
         """All commands, a line each."""
         return "\n".join(each.text for each in self.out if isinstance(each, Instruction))
+
+
+def _may_be_hexadecimal(number: str, page: Page, at: int) -> bool:
+    """Whether the ticket speaks of hexadecimal numbers, and this line does not say that this one is decimal."""
+    line = page.at(at)
+    if not number.isdecimal():
+        return _HEXADECIMAL.search(line) is not None
+    beside = re.search(rf"\b{number}\W+(?:in\s+)?dec(?:imal)?\b(?!\W*\d)|(?<!\d\s)\bdecimal:?\s+{number}\b", line, re.I)
+    only = re.search(r"(?<!not )\bdecimal\b", line, re.IGNORECASE) and not _HEXADECIMAL.search(line)
+    return _HEXADECIMAL.search(page.text) is not None and not (beside or only or f"({number})" in line)
 
 
 def changes(command: str) -> bool:

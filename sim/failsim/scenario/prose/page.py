@@ -10,6 +10,8 @@ from failsim.scenario.not_here import PROMPT
 from failsim.scenario.outline import Block, outline, within
 from failsim.scenario.prose.commands import COMMAND, begins, changing, typed
 from failsim.scenario.prose.lines import FENCE, MARK, cells_of, level, lines_of
+from failsim.scenario.prose.output import unrecognized
+from failsim.scenario.prose.resembling import resemblance
 from failsim.scenario.prose.terminal import echoes, tells
 from failsim.scenario.prose.verbs import instructed
 from failsim.scenario.prose.windows import Editor
@@ -52,6 +54,17 @@ class Page:
 
     @cached_property
     def is_prose(self) -> bool:
+        """Whether the text must be read as a ticket, because reading it line by line would drop something."""
+        return self._has_sentences or (any(map(PROMPT.match, self.lines)) and bool(self.unrecognized))
+
+    @cached_property
+    def unrecognized(self) -> list[int]:
+        """The lines of pasted output after a changing command that are not known to mean success."""
+        pasted = any(map(PROMPT.match, self.lines))
+        return list(unrecognized(self.lines, transcript=pasted and not self._has_sentences))
+
+    @cached_property
+    def _has_sentences(self) -> bool:
         """Whether there are sentences around commands, steps or fences; what a terminal shows is none."""
         lines = self.lines
         pasted, has_command = any(map(PROMPT.match, lines)), any(map(begins, lines))
@@ -259,7 +272,7 @@ def _is_said(line: str, *, pasted: bool, has_command: bool) -> bool:
     least = 3 if has_command else 6  # what has no command at all is a letter, or a command misspelt
     return bool(
         (has_command and not pasted and _HEADS.fullmatch(line))
-        or (pasted and changing(line) and not (begins(line) or PROMPT.match(line) or echoes(line) or _MORE.match(line)))
+        or (pasted and not (begins(line) or PROMPT.match(line) or echoes(line) or _MORE.match(line)) and _hides(line))
         or (FENCE.match(line) or _NAMED.match(line) or re.match(r"##+\s", line))
         or any(begins(cell) or spoken(cell) for cell in cells_of(line))
         or (not (typed(line) or PROMPT.match(line)) and (spoken(line) or any(map(begins, CODE.findall(line)))))
@@ -267,6 +280,11 @@ def _is_said(line: str, *, pasted: bool, has_command: bool) -> bool:
         or (has_command and ((bare and _SHORT.fullmatch(line)) or _IN_BRACKETS.fullmatch(line)))
         or (bare and ((len(words) >= least and _SENTENCE.fullmatch("".join(words))) or _SPEAKS.match(line)))
     )
+
+
+def _hides(line: str) -> bool:
+    """Whether a line without a prompt has a changing command, or something like one."""
+    return bool(changing(line) or (not typed(line) and resemblance(line)))
 
 
 def _speaks_first(lines: Sequence[str]) -> bool:

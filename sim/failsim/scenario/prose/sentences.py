@@ -87,6 +87,7 @@ _BACK_OUT = re.compile(
     r"(?:(?:[^.]|\.(?=\d))*|[^.:]*:.*)\Z",
     re.IGNORECASE,
 )
+_WIKI_HEADING = re.compile(r"\Ah[1-6]\.\s+")
 _BAD = re.compile(
     r"\W*(?:the\s+)?(?:bad|wrong|incorrect|old)(?:\s+(?:way|example|order|procedure))?\W*"
     r"|\W*(?:don't|do not)(?:\s+do\s+this)?\W*",
@@ -216,7 +217,8 @@ class Sentences:
 
     def begins_a_plan(self, at: int, text: str) -> bool:
         """Take the heading of what nobody follows while all goes well; false: it is none."""
-        heading, said = self.page.is_marked_heading(at), text.lstrip("# ")
+        heading, text = self.page.is_marked_heading(at), _WIKI_HEADING.sub("", text)
+        said = text.lstrip("# ")
         if not ((heading and _BAD.fullmatch(said)) or (_BACK_OUT.match(said) and (heading or _PLAN.match(text)))):
             return False
         one_step = self.page.is_marked(at) and re.search(r":\s*\w.*[^:\s]\s*\Z", text) is not None

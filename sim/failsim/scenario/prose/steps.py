@@ -97,7 +97,7 @@ class Steps:
         if edits:
             self.notes.where = nodes_of(f"On {text}", self.names) or self.notes.where  # whatever word it begins with
             for edit in edits:
-                self.notes.take(at, edit, powershell=True)
+                self.notes.take_edit(at, edit)
         elif self.notes.editor.went:
             self.placing.place(CODE.sub("", text))
         elif acts is not None and not done(self.page.behind(at)):  # else the commands below it do it

@@ -66,7 +66,7 @@ class Tables:
             last = self.notes.out[-1] if self.notes.out else None
             if isinstance(last, Said) and last.clause.rstrip().endswith(":"):
                 self.notes.out.pop()  # `Change these values:`
-            self.notes.take(at, edit, powershell=True)
+            self.notes.take_edit(at, edit)
             self.notes.where = before
             return
         if (

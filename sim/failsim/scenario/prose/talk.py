@@ -53,10 +53,36 @@ class Learnt(Struct, frozen=True):
     weights: dict[str, int]
 
 
-def is_talk(text: str, names: Names, commands: Commands) -> bool:
-    """Whether a sentence, or a part of one, is known to be no more than talk."""
+def is_talk(text: str, names: Names, commands: Commands, margin: int = 0) -> bool:
+    """Whether the classifier takes a sentence, or a part of one, for commentary, by at least this margin."""
+    return speaks_for_talk(words(_STEP.sub("", text), names, commands), learnt(), TITLE * commands.heads - margin)
+
+
+def repeats_commands(text: str, names: Names, commands: Commands) -> bool:
+    """Whether a sentence only says what the commands below it do."""
     said = words(_STEP.sub("", text), names, commands)
-    return (DONE in said and _CAPTIONS.issuperset(said)) or speaks_for_talk(said, learnt(), TITLE * commands.heads)
+    return DONE in said and _CAPTIONS.issuperset(said)
+
+
+def has_unseen_word(text: str, said: Sequence[str]) -> bool:
+    """Whether a sentence begins with a rare word, or has one without a weight. `said`: its words."""
+    plain = {word.lower() for word in re.findall(r"(?:\A[A-Z]|(?<=\s)[a-z])[a-z]{3,}(?![\w\\'-]|\.\w)", text)}
+    rare = [word for word in said if word in plain and word not in learnt().groups]
+    return any(word == said[0] or word not in learnt().weights for word in rare)
+
+
+def is_english(text: str) -> bool:
+    """Whether most words of a line are in the classifier's vocabulary. Names alone count as English."""
+    found = re.findall(r"[^\W\d_]{3,}", text)
+    if all(word[0].isupper() and word.isascii() for word in found):
+        return True
+    plain = [word.lower() for at, word in enumerate(found) if not (at and word[0].isupper() and word.isascii())]
+    return 2 * sum(word in learnt().groups for word in plain) > len(plain)
+
+
+def settings_of(commands: str) -> set[str]:
+    """The names of the values that commands set, in lower case."""
+    return {name.lower() for name in _SETTING.findall(commands)}
 
 
 _CAPTIONS = words_of("""
@@ -92,7 +118,7 @@ def words(text: str, names: Names, commands: Commands) -> list[str]:
     text = _CLOCK.sub(f" {CLOCK} ", text.lower().replace("\u2019", "'"))
     numbers = set(re.findall(r"(?<![\w.])\d+(?![\w.])", commands.every))
     text = re.sub(r"\b\d+\b", lambda found: f" {VALUE if found[0] in numbers else NUMBER} ", text)
-    settings = {name.lower() for name in _SETTING.findall(commands.every)}
+    settings = settings_of(commands.every)
     found = [SETTING if word in settings else word for word in _WORD.findall(text)]
     return [DONE if does(word, commands.led_to) else word for word in found]
 

@@ -1,0 +1,49 @@
+"""Whether an edit would be lost at this point of a ticket. There, the classifier alone may not ignore a sentence."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from failsim.scenario.command import Command, OnResource, ResourceVerb, Shell
+from failsim.scenario.prose.commands import Guess
+from failsim.scenario.prose.places import OWNER
+from failsim.shells.machine import Answer, Look, Thing
+
+_QUESTIONS = tuple(
+    Command("", Shell.POWERSHELL, OnResource(verb, None)) for verb in (ResourceVerb.STATUS, ResourceVerb.CHECKPOINTS)
+)
+
+
+def next_look(answers: Sequence[Answer], nodes: Sequence[str]) -> Look | None:
+    """What to ask next: the resources and their checkpoints, on the first node that answers. None: that is all."""
+    node, question = divmod(len(answers), len(_QUESTIONS))
+    if node == len(nodes) or (node and not question and answers[-1].error is None):
+        return None
+    return Look(_QUESTIONS[question], nodes[node], instant=True)
+
+
+def exposure(guess: Guess, answers: Sequence[Answer], ticket: str) -> str:
+    """Why an edit would be lost where a sentence is; empty if it would be kept. `ticket`: its text in lower case."""
+    resources, checkpoints = answers[-len(_QUESTIONS) :]
+    if checkpoints.error is not None:
+        return "the cluster is not running"
+    keys = [(each.get("ResourceName"), each.get("Name")) for each in checkpoints.things]
+    covered = [each for each in resources.things if each.get("Name") in dict(keys)]
+    offline = next((each for each in covered if each.get("State") != "Online"), None)
+    if offline is not None:
+        return f"{offline.get('Name')} is not online"
+    named = [each for each in covered if any(name.lower() in ticket for name in _names(each, keys))]
+    for nodes in guess.places:
+        for resource in named or covered:
+            owner = resource.get("OwnerNode").get("Name")
+            if not any(node == owner or node.startswith(OWNER) for node in nodes):
+                there = "a node that does" if nodes[0].startswith("<") else f"{nodes[0]}, which does"
+                return f"the ticket is on {there} not own {resource.get('Name')}"
+    return ""
+
+
+def _names(resource: Thing, keys: Sequence[tuple[str, str]]) -> Iterator[str]:
+    """What a ticket that is about a resource may mention: its name, its role, or a checkpointed key."""
+    yield resource.get("Name")
+    yield resource.get("OwnerGroup").get("Name")
+    yield from (key for name, key in keys if name == resource.get("Name"))
