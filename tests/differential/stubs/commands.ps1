@@ -147,6 +147,27 @@ function cmd.exe {
     Invoke-StubLine $Matches[1]
 }
 
+function powershell.exe {
+    param([switch]$NoProfile, [string]$ExecutionPolicy, [scriptblock]$Command, [string]$File)
+    [Stubs.World]::Run($env:COMPUTERNAME, $(if ($File) { "& '$File'" } else { "$Command" }), @(), @{})
+}
+
+function psexec.exe {
+    $node, $line = $args
+    [Stubs.World]::Run($node.TrimStart('\'), 'Invoke-StubLine $args[0]', @("$line"), @{})
+}
+
+function regedit.exe {
+    if ($args[0] -ne '/s') { throw [Stubs.World]::Unsupported("regedit $args") }
+    reg.exe import $args[1]
+}
+
+function mkdir { New-Item -ItemType Directory @args }
+
+function FailoverClusters\Stop-ClusterResource { Stop-ClusterResource @args }
+
+function Microsoft.PowerShell.Management\Set-ItemProperty { Set-ItemProperty @args }
+
 function cluster.exe {
     $kind, $name, $options = $args
     $noun = if ($kind -eq 'group') { 'Group' } elseif ($kind -in 'res', 'resource') { 'Resource' }
@@ -161,11 +182,12 @@ function cluster.exe {
 }
 
 function reg.exe {
-    $verb, $path, $rest = [string[]]$args
+    $words = [string[]]$args
+    $verb, $path = $words[0, 1]
     $options = @{}
-    for ($i = 0; $i -lt @($rest).Count; $i++) {
-        $option = $rest[$i]
-        $options[$option] = if ($option -in '/v', '/t', '/d') { $rest[++$i] }
+    for ($i = 2; $i -lt $words.Count; $i++) {
+        $option = $words[$i]
+        $options[$option] = if ($option -in '/v', '/t', '/d') { $words[++$i] }
     }
     $global:LASTEXITCODE = 0
     if ($verb -eq 'export') { return }
