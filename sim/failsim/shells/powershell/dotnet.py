@@ -23,7 +23,7 @@ from failsim.shells.powershell import calls, members
 from failsim.shells.powershell.asking import enter, look
 from failsim.shells.powershell.data import KINDS, by_itself, data, in_kind, key_thing
 from failsim.shells.powershell.frames import Run, Stage
-from failsim.shells.powershell.paths import absent, around, below, hidden, target
+from failsim.shells.powershell.paths import absent, around, below, hidden, peek, target
 from failsim.shells.powershell.remote import node_of
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
@@ -32,7 +32,9 @@ from failsim.shells.powershell.values import (
     Trouble,
     Unknown,
     text_of,
+    truth,
 )
+from failsim.shells.reasons import MARK_HARMLESS, Reason
 
 # --- .NET's own way -----------------------------------------------------------------------------------------
 
@@ -46,6 +48,8 @@ def registry_call(shell: Shell, frame: Run, name: str, given: list[Any], text: s
     if not key.lower().startswith("hkey_local_machine"):
         why = f"depends on {key}, which no scenario lists"
         frame.values.append(Unknown(why) if name.lower() == "getvalue" else NOTHING)
+        if name.lower() == "setvalue" and not key.lower().startswith(("hkey_current_user", "hkey_users")):
+            shell.pass_over(shell.line(), text, f"what it does {why}")  # these roots are views of the machine's keys
         return
     path = below(key.partition("\\")[2])
     value_name = text_of(given[1]) if len(given) > 1 else ""
@@ -142,7 +146,23 @@ def key_call(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any],
         request = CreateKey(target(under, node), opens=True)
     elif method != "deletevalue":
         request = DeleteKey(target(under, node), recurse=method == "deletesubkeytree")
-    enter(shell, text, request, shell.line(), "done", [Stage(None, None), None])
+    if isinstance(request, DeleteValue | DeleteKey) and len(given) > 1 and not truth(given[1]):
+        peek(shell, request.target, "delete if there", [text, request])
+    else:
+        enter(shell, text, request, shell.line(), "done", [Stage(None, None), None])
+
+
+def _delete_if_there_then(shell: Shell, text: str, request: DeleteValue | DeleteKey) -> None:
+    """With `throwOnMissing` false, a name that is not there is no error. It may be misspelt, so it is unresolved."""
+    answer, at = shell.answer, request.target
+    assert answer is not None
+    there = answer.error != NOT_THERE
+    if answer.things and isinstance(request, DeleteValue):
+        there = request.name.lower() in map(str.lower, answer.things[0].properties["Values"])
+    if there or around(shell, at.node).has_more(at.key):
+        enter(shell, text, request, shell.line(), "done", [Stage(None, None), None])
+    else:
+        shell.pass_over(shell.line(), text, Reason("it found nothing to delete", MARK_HARMLESS))
 
 
 def _opened_then(shell: Shell, frame: Run, key: KeyPath, node: str | None, writable: bool) -> None:
@@ -170,6 +190,7 @@ def _read_anew_then(shell: Shell, frame: Run, of: Thing, method: str, given: lis
 
 THEN: dict[str, Callable[..., None]] = {
     "value of": _value_of_then,
+    "delete if there": _delete_if_there_then,
     "opened": _opened_then,
     "read anew": _read_anew_then,
 }

@@ -14,7 +14,7 @@ from typing import Any
 
 from failsim.shells.powershell import files
 from failsim.shells.powershell.frames import Stage
-from failsim.shells.powershell.paths import is_other_root, key_of
+from failsim.shells.powershell.paths import is_other_root, key_of, not_modelled
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Thing, Trouble, Unknown, text_of
 from failsim.shells.powershell.wildcards import has_wildcards
@@ -54,7 +54,7 @@ def exists(shell: Shell, path: Any) -> Any:
         return Unknown(f"depends on {text}, which no scenario lists")
     own = _OF_SCRIPT.match(text)
     if own is None:
-        return _not_modelled(text) if OTHER_PROVIDER.match(text) else files.exists(shell, text)
+        return not_modelled(text) if OTHER_PROVIDER.match(text) else files.exists(shell, text)
     if own[1].lower() == "function":
         return shell.run_frame().scope.function(own[2].lower()) is not None
     found = shell.variable(_variable(own))
@@ -76,10 +76,6 @@ def test(shell: Shell, path: Any, kind: str) -> Any:
 def _is_file(shell: Shell, path: str) -> bool:
     """Whether the path is a file that the script has written, or one that lies beside it."""
     return bool(PureWindowsPath(path).suffix) and shell.surroundings.held(path, shell.disks, shell.here) is not None
-
-
-def _not_modelled(path: str) -> Unknown:
-    return Unknown(f"depends on {path}, which is on a drive that is not modelled")
 
 
 def _variable(own: re.Match[str]) -> str:
@@ -126,7 +122,7 @@ def change(shell: Shell, stage: Stage, path: Any) -> None:
         stage.harmless = True
         shell.write([Unknown(f"depends on {text}, which no scenario lists")] if _hands_on(stage) else [], stage.out)
     elif not on_file:
-        _unresolved(shell, stage, _not_modelled(text))
+        _unresolved(shell, stage, not_modelled(text))
     else:
         stage.harmless = True
         _change_file(shell, stage, text)

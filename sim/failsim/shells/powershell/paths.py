@@ -9,9 +9,9 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.registry import KeyPath, physical
-from failsim.scenario.command import (
-    Target,
-)
+from failsim.scenario.command import Command, Listing, QueryKey, Target
+from failsim.scenario.command import Shell as Tool
+from failsim.shells.machine import Look
 from failsim.shells.powershell.asking import look
 from failsim.shells.powershell.binding import cmdlet
 from failsim.shells.powershell.frames import Stage, Then
@@ -25,7 +25,7 @@ from failsim.shells.powershell.values import (
     text_of,
 )
 from failsim.shells.powershell.wildcards import is_pattern, query
-from failsim.shells.surroundings import Surroundings
+from failsim.shells.surroundings import OTHER_PROVIDER, Surroundings
 from msgspec.structs import replace
 
 _OTHERS = ("hkcu", "hkey_current_user", "hkcr", "hkey_classes_root", "hku", "hkey_users", "hkcc", "hkey_current_config")
@@ -99,6 +99,17 @@ def around(shell: Shell, node: str | None = None) -> Surroundings:
     return replace(shell.surroundings, node=node or shell.here)
 
 
+def not_modelled(path: str) -> Unknown:
+    """What a drive such as `Cert:` holds."""
+    return Unknown(f"depends on {path}, which is on a drive that is not modelled")
+
+
+def peek(shell: Shell, at: Target, then: str, given: list[Any]) -> None:
+    """Look at a key without taking simulated time, and go on with the answer."""
+    command = Command("", Tool.POWERSHELL, QueryKey(at, listing=Listing.VALUES))
+    shell.frames.append(Then(then, given, Look(command, shell.node, instant=True)))
+
+
 def paths_of(stage: Stage, item: Any) -> list[Any]:
     """The paths that a cmdlet is given, or that come through the pipe."""
     given = stage.given.get("LiteralPath", stage.given.get("Path"))
@@ -164,8 +175,12 @@ def _resolve_path(shell: Shell, stage: Stage, item: Any) -> None:
         if key is not None and is_pattern(stage, path, key):
             look(shell, query(key), "wildcard", [stage, key, "resolved"])
             continue
-        whole = _whole_path(shell, path)
-        shell.frames.append(Then("write", [[path_info(whole)], stage.out]))
+        if key is not None:
+            peek(shell, target(key), "resolved", [stage, key, None])
+            continue
+        text = text_of(path)
+        found = not_modelled(text) if OTHER_PROVIDER.match(text) else path_info(text)
+        shell.frames.append(Then("write", [[found], stage.out]))
 
 
 def path_info(path: str) -> Thing:

@@ -119,8 +119,9 @@ def _wildcard_then(shell: Shell, stage: Stage, pattern: KeyPath, then: str) -> N
         shell.frames.append(Then(then, [stage, KeyPath.parse(thing.properties["Path"]), thing]))
 
 
-def _resolved_then(shell: Shell, stage: Stage, key: KeyPath, _: machine.Thing) -> None:
-    shell.write([path_info(f"HKLM:\\{key}")], stage.out)
+def _resolved_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing | None) -> None:
+    if _found(shell, key, thing, stage) is not None:
+        shell.write([path_info(f"HKLM:\\{key}")], stage.out)
 
 
 def _looked_at(shell: Shell, thing: machine.Thing | None) -> machine.Thing | None:
@@ -179,6 +180,8 @@ def _set_property(shell: Shell, stage: Stage, item: Any) -> None:
         if not isinstance(source, Thing):
             kind = "System.Management.Automation.ParameterBindingException"
             raise Trouble("MissingMandatoryParameter", "Set-ItemProperty needs -Name and -Value.", kind)
+        if source is item and (source.has("Name") or source.has("Path")):
+            raise Unclear(Unknown("depends on parameters that are bound by property name, which is not modelled"))
         stage.kept = [source]
     elif "Value" not in given:
         kind = "System.Management.Automation.ParameterBindingException"
