@@ -82,6 +82,7 @@ def _needed(command: Command) -> KeyPath | None:
 
 def _unknown_input(world: World, node: str, command: Command) -> tuple[Status, str, str] | None:
     """Why the command is unresolved, if it deletes, replaces or copies something that is not described."""
+    name: str | None
     match command.request:
         case DeleteValue(at, name) | ClearValue(at, name) | CopyValue(source=at, name=name):
             pass
