@@ -22,6 +22,7 @@ NAMES = Names(("NODE1", "NODE2"), ("Print",), ("Spooler",), {"Spooler": "Spooler
 FILES = {
     "edit.cmd": f"@echo off\n{EDIT}".encode(),
     "library.cmd": f"goto %1\n:a\n{EDIT}\nexit /b\n:b\nfor %%x in () do {EDIT}\nexit /b".encode(),
+    "port.ps1": b"param([int]$Port = 3)\nSet-ItemProperty HKLM:\\SOFTWARE\\X Port $Port -Type DWord",
     "edit.ps1": b"# The port\nSet-ItemProperty HKLM:\\SOFTWARE\\Contoso\\T Port 1\nsetup.exe",
 }
 
@@ -138,6 +139,7 @@ def test_a_feature_that_is_disabled_leaves_its_commands_unresolved(monkeypatch, 
         ("choice /c 123\nif errorlevel 2 EDIT", "line 2: unresolved: whether it runs depends on which key"),
         ("echo EDIT | powershell -Command -", "line 1: unresolved: the commands that it reads"),
         ("shutdown /h", "line 1: unresolved: failsim did not run it"),
+        ("net stop Spoler", "line 1: unresolved: unknown service"),
         ("assoc .x=y", "line 1: unresolved: file associations"),
         ("certutil -setreg CA\\X 1", "line 1: unresolved: what 'certutil' changes"),
         ("echo shutdown | sqlcmd -S SQL1", "line 1: unresolved: what a statement does"),
@@ -155,6 +157,7 @@ def test_a_command_that_does_not_run_has_one_entry(text, entry):
         "set TOOL=ping\n%TOOL% NODE9\nset VERB=query\nreg %VERB% HKLM\\SOFTWARE",
         "set SAY=echo\nfor %%x in () do %SAY% %%x",
         "EDIT\nexit /b 1",
+        "sc query W32Time",
         "choice /c NY\nif errorlevel 2 EDIT",
     ],
 )
@@ -175,6 +178,16 @@ def test_commands_in_called_files_have_their_own_location():
     assert [entry.location for entry in missed] == [Location(6, "library.cmd", 3)]
     nested = [ask.location for ask in asks("powershell -File edit.ps1") if isinstance(ask, Enter | PassOver)]
     assert nested == [Location(2, "edit.ps1", 1), Location(3, "edit.ps1", 1)]
+
+
+def test_powershell_gets_its_own_arguments_and_the_variables_of_the_batch_file():
+    def value(text):
+        (enter,) = (ask for ask in asks(text, arguments=("9",)) if isinstance(ask, Enter))
+        return enter.command.request.value.plain()
+
+    assert value("powershell -File port.ps1") == 3
+    assert value("powershell -File port.ps1 -Port %1") == 9
+    assert value('set P=7\npowershell "Set-ItemProperty HKLM:\\SOFTWARE\\X Port $env:P -Type DWord"') == 7
 
 
 def test_paths_that_differ_only_in_warnings_have_the_same_key():

@@ -35,11 +35,11 @@ LOOKING = _names("""
 """Cmdlets that every cluster node has and that read something which is not simulated."""
 
 MODELLED = _names("""
-    Add- Content Member  Compare- Object  Convert- Path  ConvertFrom- Csv Json StringData  ConvertTo- Json
-    Enter- PSSession  Exit- PSSession  Export- Clixml Csv  Group- Object  Import- Clixml Csv  Join- Path
+    Add- Content Member  Clear- Variable  Compare- Object  Convert- Path  ConvertFrom- Csv Json StringData
+    ConvertTo- Json  Enter- PSSession  Exit- PSSession  Export- Clixml Csv  Group- Object  Import- Clixml Csv
     Get- ChildItem Cluster ClusterCheckpoint ClusterGroup ClusterNode ClusterOwnerNode ClusterParameter ClusterQuorum
     ClusterResource ClusterResourceDependency Command Date Item ItemProperty ItemPropertyValue Job Location Module
-    Random Service Variable
+    Random Service Variable  Join- Path
     Measure- Object  New- Object PSDrive PSSession TimeSpan Variable  Out- File  Pop- Location  Push- Location
     Read- Host  Receive- Job  Remove- PSDrive Variable  Resolve- Path  Select- Object String
     Set- Content Location Variable  Sort- Object  Split- Path  Start- Sleep

@@ -26,6 +26,7 @@ from failsim.scenario.command import (
     OnService,
     QueryKey,
     ReadEventLog,
+    ReadProperty,
     SaveKey,
 )
 from failsim.scenario.harmless_sql import is_harmless_sql
@@ -54,6 +55,11 @@ def is_declared(name: str, declared: Collection[str]) -> bool:
     return plain in others
 
 
+def how_to_declare(name: str) -> str:
+    """The remedy for a command that is not in the allow-list."""
+    return f"if it changes no registry key, service or cluster, pass --harmless {name}"
+
+
 def may_change(name: str) -> bool:
     """Whether some arguments make this command itself change something. See `runs_code` for the exceptions."""
     return _BY_NAME.get(command_name(name)) is not ALWAYS and not runs_code(name)
@@ -76,9 +82,10 @@ def only_reads(command: Command) -> bool:
     request = command.request
     if isinstance(request, OnResource | OnGroup | OnNode | OnService):
         return request.verb.value not in _CHANGES
-    return isinstance(request, Nothing | QueryKey | CompareKeys | ExportKey | SaveKey | OnCluster | ReadEventLog)
+    return isinstance(request, _READS)
 
 
+_READS = (Nothing, QueryKey, CompareKeys, ExportKey, SaveKey, OnCluster, ReadEventLog, ReadProperty)
 _CHANGES = ("online", "offline", "fail", "move", "pause", "drain", "resume", "start", "stop", "restart")
 
 

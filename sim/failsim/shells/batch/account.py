@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from failsim.history.account import Entry, Location, Status
 from failsim.shells.batch.inventory import Inventory, inventory_of, numbers_in, point_of
 from failsim.shells.batch.parsing import For, Node, Plain, commands_in
-from failsim.shells.reasons import Reason, remedy_of
+from failsim.shells.reasons import Reason, code_of, remedy_of
 from msgspec import Struct
 from msgspec.structs import replace
 
@@ -174,7 +174,7 @@ class Account:
                     status, why, called_at = outcome
                     point = source.inventory.points[number]
                     location = Location(source.line or point.line, source.file, called_at)
-                    yield Entry(status, location, point.text, str(why), remedy_of(why))
+                    yield Entry(status, location, point.text, str(why), remedy_of(why), code=code_of(why))
 
 
 def _outcome(source: Source, found: Evidence, number: int) -> tuple[Status, str, int] | None:

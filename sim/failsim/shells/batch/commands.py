@@ -28,7 +28,7 @@ from failsim.shells.batch.state import (
 from failsim.shells.copying import carried
 from failsim.shells.disks import Written
 from failsim.shells.machine import Ask, Note
-from failsim.shells.reasons import MISSING_FILE, Reason, prefixed
+from failsim.shells.reasons import MISSING_FILE, Reason, prefixed, stopped
 from failsim.shells.surroundings import CONFIRMS, WHETHER_THERE
 from msgspec.structs import replace
 
@@ -234,11 +234,11 @@ def _exit(shell: Shell, rest: str, line: int) -> Ask | None:
     number = arithmetic.whole(rest.lower().replace("/b", ""))
     shell.status = shell.status if number is None else number
     why = f"line {line} ends the script with status {shell.status}"
-    left = doubt.next_change(shell, why, in_section=True) if shell.status else None
+    left = doubt.next_change(shell, stopped(why), in_section=True) if shell.status else None
     ended = next((task for task in reversed(shell.stack) if isinstance(task, Text) and (only_this or task.shell)), None)
     if ended is not None and ended is not shell.stack[0]:
         why = f"line {line} returns with status {shell.status}"
-    why = why if number in _SUCCESS else Reason(why, "check why the script fails on this cluster")
+    why = why if number in _SUCCESS else stopped(why)
     if number not in _SUCCESS and ended is not None and ended is shell.stack[0]:
         shell.fail(why)
     text = shell.unwind(why, shell=not only_this, failed=number not in _SUCCESS)

@@ -13,6 +13,7 @@ from collections.abc import Callable
 from importlib import import_module
 from pathlib import PureWindowsPath
 
+from failsim.cluster.generation import SECOND
 from failsim.scenario.command import (
     CANCELLED,
     FOREVER,
@@ -36,7 +37,7 @@ from failsim.scenario.command import (
 )
 from failsim.scenario.command import Shell as Tool
 from failsim.scenario.command_text import PROGRAMS, program, tool_of
-from failsim.scenario.side_effects import ASKING, is_harmless, is_query, only_reads
+from failsim.scenario.side_effects import ASKING, how_to_declare, is_harmless, is_query, only_reads
 from failsim.scenario.words import Code, CommandError, Files, Names, Word, find, split
 from failsim.shells.batch import doubt, marks
 from failsim.shells.batch.filters import FILTERS
@@ -46,8 +47,6 @@ from failsim.shells.machine import Ask, Look, Pause
 from failsim.shells.reasons import Reason
 from failsim.shells.windows import BITS_32, has_users_key
 from msgspec.structs import replace
-
-SECOND = 1_000_000
 
 
 def run_program(shell: Shell, text: str, line: int) -> Ask | None:
@@ -90,8 +89,7 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
 
 def _unsupported(text: str, why: str) -> Reason:
     """The reason for a program that failsim does not model."""
-    name = tool_of(split(text)[0])
-    return Reason(why, f"if it changes no registry key, service or cluster, pass --harmless {name}")
+    return Reason(why, how_to_declare(tool_of(split(text)[0])))
 
 
 def _is_allowed(shell: Shell, text: str) -> bool:
@@ -454,9 +452,6 @@ def _powershell(shell: Shell, text: str, words: list[Word], line: int) -> Ask | 
                     line, text, shell.surroundings.missing(words[at].text, shell.disks, shell.node), 1
                 )
             file, arguments = PureWindowsPath(words[at].text).name, tuple(word.text for word in words[at + 1 :])
-            if arguments:
-                quoted = [each if each.startswith("-") else "'" + each.replace("'", "''") + "'" for each in arguments]
-                code, arguments = f"& {{ {code}\n}} {' '.join(quoted)}", ()
         elif option in ("e", "ec") or option.startswith("en"):
             code = _decoded(words[at].text if at < len(words) else "")
         elif option.startswith(_TAKES):

@@ -11,6 +11,7 @@ from failsim.history.account import Entry, Location, Status
 from failsim.registry.placeholders import PLACEHOLDER
 from failsim.scenario.command import CANCELLED, UNANSWERED, CompareKeys, QueryKey
 from failsim.scenario.side_effects import is_declared
+from failsim.shells.accounting import UNACCOUNTED
 from failsim.shells.batch import commands, doubt, expanding, loops, marks, parsing, programs
 from failsim.shells.batch.account import NO_EVIDENCE
 from failsim.shells.batch.parsing import Block, For, If, Joined, Node, Plain
@@ -248,7 +249,10 @@ class Batch(Shell):
         self.disks = machine.disks
         label = self.label(self.inner_line)
         match asked:
-            case End(status=status, why=why):
+            case End(status=status, why=why, accounted=accounted):
+                if not accounted:
+                    entry = Entry(Status.UNRESOLVED, self.location(self.inner_line), "powershell", UNACCOUNTED)
+                    self.waiting = (*self.waiting, Note(entry))
                 self.inner, self.answer, self.status = None, Answer(), status
                 if unsure := machine.unsure():
                     self.unsure(self.unknown(unsure))

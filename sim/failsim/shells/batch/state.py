@@ -18,7 +18,7 @@ from failsim.shells.batch.parsing import BLANK, For, Node, Plain
 from failsim.shells.disks import MOST_TEXT, Disks, Written, text_of
 from failsim.shells.inputs import Inputs
 from failsim.shells.machine import Answer, Ask, End, Enter, Machine, PassOver, Say
-from failsim.shells.reasons import DESCRIBE_INPUT, Reason
+from failsim.shells.reasons import DESCRIBE_INPUT, Reason, stopped
 from failsim.shells.surroundings import Surroundings
 from msgspec import Struct
 from msgspec.structs import replace
@@ -290,11 +290,12 @@ class Shell:
         """The script is over, perhaps in the middle: what it would have changed after that is said first."""
         from failsim.shells.batch.doubt import next_change  # noqa: PLC0415 - it needs this
 
-        left = next_change(self, why) if status else None
+        reason = stopped(why)
+        left = next_change(self, reason) if status else None
         self.current = None
-        self.fail(why)
+        self.fail(reason)
         while self.stack:
-            self._give_up(self.stack.pop(), why, failed=True)
+            self._give_up(self.stack.pop(), reason, failed=True)
         self.waiting = () if left is None else (End(status, why),)
         self.inner = None
         return End(status, why) if left is None else left

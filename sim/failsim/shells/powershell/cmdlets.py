@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.scenario.harmless_cmdlets import LOOKING, QUIET
-from failsim.scenario.side_effects import is_harmless, may_change
+from failsim.scenario.side_effects import how_to_declare, is_harmless, may_change
 from failsim.shells.powershell import (
     clusters,
     dotnet,
@@ -37,22 +37,14 @@ from failsim.shells.powershell.binding import Cmdlet, arguments
 from failsim.shells.powershell.frames import Stage
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Trouble, Unknown, each, text_of
+from failsim.shells.reasons import Reason
 
 __all__ = ["BEGIN", "CMDLETS", "FINISH", "LOOKING", "NOT_FOLLOWED", "OWN_BINDING", "QUIET", "TAKE", "THEN"]
 
 NOT_FOLLOWED = {
     **{known.name: "Exclude Include Filter" for known in provider.CMDLETS},
     "Get-ChildItem": "Exclude Depth",
-    "Select-Object": "ExcludeProperty InputObject",
-    "Sort-Object": "Top CaseSensitive InputObject",
-    "Group-Object": "InputObject",
-    "Measure-Object": "Line Word Character InputObject",
-    "Compare-Object": "SyncWindow PassThru",
-    "Select-String": "Context AllMatches List",
-    "Get-Date": "Year Month Day Hour Minute Second",
     "Split-Path": "LeafBase Extension IsAbsolute",
-    "Import-Clixml": "First Skip",
-    "ConvertFrom-Json": "AsHashtable",
     "Set-Service": "ComputerName",
 }
 """Parameters that change what a cmdlet does and are not modelled: with one of them, what it does is not known."""
@@ -88,10 +80,10 @@ def _check_arguments(shell: Shell, stage: Stage) -> None:
         words += [f"-{name}"] if kind in ("parameter", "named") else []
         if kind != "parameter":
             words.append(None if any(type(item) is Unknown for item in each(value)) else text_of(value))
-    stage.harmless = is_harmless(stage.does, words)
+    stage.harmless = is_harmless(stage.does, words, declared=shell.surroundings.inputs.harmless)
     if not stage.harmless:
-        why = f"{stage.does} is not supported with these arguments"
-        programs.pass_over(shell, stage.call.text, why, stage.call.line)
+        why = Reason(f"{stage.does} is not supported with these arguments", how_to_declare(stage.does))
+        programs.pass_over(shell, stage.call.text.partition("\n")[0].rstrip(), why, stage.call.line)
 
 
 def _swallow(shell: Shell, stage: Stage, item: Any) -> None:
@@ -107,7 +99,12 @@ def _look_up(shell: Shell, stage: Stage, _: Any) -> None:
         shell.write([programs.found_by(stage.does)], stage.out)
 
 
-BEGIN = {**dict.fromkeys(filter(may_change, (*QUIET, *LOOKING)), _check_arguments), **objects.BEGIN, **saying.BEGIN}
+BEGIN = {
+    **dict.fromkeys(filter(may_change, (*QUIET, *LOOKING)), _check_arguments),
+    **objects.BEGIN,
+    **saying.BEGIN,
+    **variables.BEGIN,
+}
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     **dict.fromkeys(QUIET, _swallow),
     **dict.fromkeys(LOOKING, _look_up),
