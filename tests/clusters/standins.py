@@ -17,9 +17,11 @@ from unittest.mock import patch
 from failsim.driver.run import Run
 from failsim.driver.things import look
 from failsim.history import events
+from failsim.history.account import Status
 from failsim.registry import KeyPath, physical
 from failsim.scenario.command import Nothing
-from failsim.shells.machine import Answer, Clock, End, Look
+from failsim.shells.inputs import Inputs
+from failsim.shells.machine import Answer, Clock, End, Look, Note
 from failsim.shells.powershell import cmdlets, methods
 from failsim.shells.powershell.binding import arguments
 from failsim.shells.powershell.frames import Stage
@@ -89,7 +91,8 @@ class Collector:
     def _run(self, given: dict[str, Any]) -> list[str]:
         node = self.world.plan.nodes[0]
         there = {file.name: file.read_bytes() for file in self.folder.glob("*.json")}
-        machine = script(SCRIPT, Surroundings(names_of(self.world.plan), node, there), collects=True)
+        inputs = Inputs(harmless=("Add-Type",))  # its C# code only reads when a key was written
+        machine = script(SCRIPT, Surroundings(names_of(self.world.plan), node, there, inputs=inputs), collects=True)
         state = machine._state
         state.root.variables |= given
         takes = {
@@ -110,9 +113,11 @@ class Collector:
                         answer = look(self.world, where or node, command)
                     case Clock():
                         answer = Answer(now=self.world.now)
+                    case Note(entry=entry) if entry.status is not Status.UNRESOLVED:
+                        answer = Answer()
                     case _:
                         raise AssertionError(f"the script does more than look: {asked}")
-        assert asked == End(0), asked.why
+        assert asked == End(0, accounted=True), asked.why
         assert state.result == [], "all that it says is for people"
         return list(state.said)
 

@@ -157,6 +157,7 @@ def test_a_command_that_does_not_run_has_one_entry(text, entry):
         "set TOOL=ping\n%TOOL% NODE9\nset VERB=query\nreg %VERB% HKLM\\SOFTWARE",
         "set SAY=echo\nfor %%x in () do %SAY% %%x",
         "EDIT\nexit /b 1",
+        "%SystemDrive%\nEDIT",
         "sc query W32Time",
         "choice /c NY\nif errorlevel 2 EDIT",
     ],

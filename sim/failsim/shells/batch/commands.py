@@ -11,7 +11,7 @@ from collections.abc import Callable
 from failsim.history.account import Entry, Status
 from failsim.shells.batch import arithmetic, doubt, expanding, loops, marks, variables
 from failsim.shells.batch.filters import missing
-from failsim.shells.batch.parsing import BLANK, If, Plain, Test, label_of
+from failsim.shells.batch.parsing import BLANK, DRIVE, If, Plain, Test, label_of
 from failsim.shells.batch.programs import run_program
 from failsim.shells.batch.state import (
     CONSOLE,
@@ -51,7 +51,7 @@ def _run(shell: Shell, text: str, node: Plain) -> Ask | None:
     if found is not None:
         name, rest = found[1].lower(), text[found.end() :]
         return INNER[name](shell, rest if name in _HAND_ON else marks.plain(rest), node.line)
-    if re.fullmatch(r"[A-Za-z]:\s*", text):
+    if DRIVE.fullmatch(text):
         return None
     return run_program(shell, text.strip(), node.line)
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 from failsim.scenario.command import CreateKey, SetValue
 from failsim.shells.batch import marks
-from failsim.shells.batch.parsing import BLANK, Node, Plain, UnexpectedError, commands_in, read
+from failsim.shells.batch.parsing import BLANK, DRIVE, Node, Plain, UnexpectedError, commands_in, read
 from failsim.shells.batch.state import Shell, Text
 from failsim.shells.machine import PassOver
 from failsim.shells.reasons import prefixed
@@ -92,7 +92,7 @@ def alters(shell: Shell, text: str) -> bool:
     found = commands.INNER_NAME.match(text)
     if found is not None:
         return found[1].lower() in ("goto", "call", "exit")
-    return bool(text) and programs.alters(shell, text)
+    return DRIVE.fullmatch(text) is None and bool(text) and programs.alters(shell, text)
 
 
 _TALKS = re.compile(r"(?:echo|rem|exit|goto|call|endlocal|pause|timeout|title|cls)\b", re.IGNORECASE)

@@ -15,6 +15,7 @@ from failsim.scenario.side_effects import command_name, is_harmless, is_query
 from failsim.scenario.words import CommandError, split
 from failsim.shells.batch.parsing import (
     BLANK,
+    DRIVE,
     Block,
     For,
     If,
@@ -191,7 +192,7 @@ def _is_harmless_program(text: str) -> bool:
         words = [word.text for word in split(text)]
     except CommandError:
         return False
-    if not words or re.fullmatch(r"[A-Za-z]:", text):
+    if not words or DRIVE.fullmatch(text):
         return True
     name, arguments = command_name(words[0]), [None if _ANY in word else word for word in words[1:]]
     return is_query(name, arguments) or is_harmless(name, arguments)

@@ -94,6 +94,7 @@ Node = Plain | Block | Joined | If | For
 NOTHING = Block(())
 DEEPEST = 60
 BLANK = " \t,;=\v\f\u00a0"
+DRIVE = re.compile(r"[A-Za-z]:\s*")
 COMPARISONS = ("equ", "neq", "lss", "leq", "gtr", "geq")
 _WORD = re.compile(r"[A-Za-z]+(?=[\s(/,;=\"%!]|\Z)")
 _REDIRECTS = re.compile(r"\d?[<>]")
