@@ -17,10 +17,8 @@ from unittest.mock import patch
 from failsim.driver.run import Run
 from failsim.driver.things import look
 from failsim.history import events
-from failsim.history.account import Status
 from failsim.registry import KeyPath, physical
 from failsim.scenario.command import Nothing
-from failsim.shells.inputs import Inputs
 from failsim.shells.machine import Answer, Clock, End, Look, Note
 from failsim.shells.powershell import cmdlets, methods
 from failsim.shells.powershell.binding import arguments
@@ -91,8 +89,7 @@ class Collector:
     def _run(self, given: dict[str, Any]) -> list[str]:
         node = self.world.plan.nodes[0]
         there = {file.name: file.read_bytes() for file in self.folder.glob("*.json")}
-        inputs = Inputs(harmless=("Add-Type",))  # its C# code only reads when a key was written
-        machine = script(SCRIPT, Surroundings(names_of(self.world.plan), node, there, inputs=inputs), collects=True)
+        machine = script(SCRIPT, Surroundings(names_of(self.world.plan), node, there), collects=True)
         state = machine._state
         state.root.variables |= given
         takes = {
@@ -113,7 +110,7 @@ class Collector:
                         answer = look(self.world, where or node, command)
                     case Clock():
                         answer = Answer(now=self.world.now)
-                    case Note(entry=entry) if entry.status is not Status.UNRESOLVED:
+                    case Note():  # commands that did not run
                         answer = Answer()
                     case _:
                         raise AssertionError(f"the script does more than look: {asked}")
@@ -159,6 +156,7 @@ class Collector:
         frame.values.append(found)
 
     def _add_type(self, shell: Shell, stage: Stage, _: Any) -> None:
+        stage.harmless = True
         if not self.compiles:
             shell.complain(Trouble("CannotDefineNewType", "Cannot add type in this language mode."), stage.action)
 

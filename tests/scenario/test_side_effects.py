@@ -5,7 +5,10 @@ import shlex
 import pytest
 from failsim.scenario import harmless_cmdlets
 from failsim.scenario.side_effects import is_harmless, may_change
+from failsim.shells.machine import Note, PassOver
 from failsim.shells.powershell.cmdlets import CMDLETS
+
+from tests.shells.alone import Alone
 
 HARMLESS = """
 ping ? -n 3
@@ -118,3 +121,21 @@ def test_the_table_says_which_modelled_cmdlets_change_something():
     assert all(map(may_change, ["Set-ItemProperty", "stop-clustergroup", "Test-ClusterResourceFailure", "Set-Unknown"]))
     assert not any(map(may_change, ["Get-ItemProperty", "Write-Host", "Invoke-Command"]))
     assert {name.lower() for name in (*harmless_cmdlets.MODELLED, *harmless_cmdlets.RUN_CODE)} <= CMDLETS.keys()
+
+
+@pytest.mark.parametrize(
+    ("text", "unresolved"),
+    [
+        ("Add-Type -AssemblyName System.Web; 1, 2 | Out-GridView; Test-Cluster; Get-ADUser me", 0),
+        ("Invoke-Sqlcmd -ServerInstance (Get-Content s.txt) -Query 'SELECT 1'; certutil -store My", 0),
+        ("Add-Type 'public class A {}'", 1),
+        ("1, 2 | Out-GridView -PassThru", 1),
+        ("'SHUTDOWN' | Invoke-Sqlcmd", 1),
+        ("'SHUTDOWN' | sqlcmd -S SQL1", 1),
+        ('sqlcmd -Q "select 1 $(Get-Content more.sql)"', 1),
+        ("certutil (Get-Process).Name CA\\X 1", 1),
+        ("Get-CorpSetting", 1),
+    ],
+)
+def test_powershell_uses_the_table(text, unresolved):
+    assert len([ask for ask in Alone(text).asked if isinstance(ask, PassOver | Note)]) == unresolved

@@ -34,6 +34,7 @@ from failsim.scenario.command import (
     ResourceVerb,
     RestoreKey,
     SaveKey,
+    Shutdown,
 )
 from failsim.scenario.command import Shell as Tool
 from failsim.scenario.command_text import PROGRAMS, program, tool_of
@@ -45,6 +46,7 @@ from failsim.shells.batch.state import CONSOLE, Shell, Told
 from failsim.shells.copying import TOOLS, carried
 from failsim.shells.machine import Ask, Look, Pause
 from failsim.shells.reasons import Reason
+from failsim.shells.restarts import BOOT
 from failsim.shells.windows import BITS_32, has_users_key
 from msgspec.structs import replace
 
@@ -136,7 +138,7 @@ def request(shell: Shell, text: str) -> Request | None:
         return None
 
 
-_NOT_LISTED = (Code.OTHER_HIVE, Code.OTHER_CLUSTER, Code.CORE_OBJECT, Code.UNCLUSTERED_SERVICE, Code.UNCERTAIN_SERVICE)
+_NOT_LISTED = (Code.OTHER_HIVE, Code.CORE_OBJECT, Code.UNCLUSTERED_SERVICE, Code.UNCERTAIN_SERVICE)
 
 
 def _asks_for_more(words: list[Word], error: CommandError) -> bool:
@@ -334,14 +336,10 @@ def _choice(shell: Shell, text: str, _: list[Word], __: int) -> Ask | None:
     return None
 
 
-BOOT = 120 * SECOND
-"""How long a node is away that restarts (assumed); the script waits for it."""
-
-
 def _shutdown(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
     r"""`shutdown /r [/m \\NODE]`: the node leaves the cluster gracefully, and comes back after a while.
 
-    Where it is the script's own, nothing of that is run any more.
+    For another node it returns at once (see `failsim.shells.restarts`); the documented default delay is 30 s.
     """
     options = [word.text.lower().replace("-", "/", 1) for word in words]
     if "/a" in options:
@@ -351,19 +349,28 @@ def _shutdown(shell: Shell, text: str, words: list[Word], line: int) -> Ask | No
         return shell.pass_over(line, text, "that is no node of this cluster")
     if not {"/r", "/g", "/s", "/p"} & set(options):
         return None
-    left, here = None, shell.location(line)
+    restarts = not {"/r", "/g"}.isdisjoint(options)
+    stop = Command(text, Tool.NET, OnNode(NodeVerb.STOP, node, FOREVER))
     if node == shell.node:
-        why = f"{node}, where the script runs, shuts down before: nothing from here on is run"
-        left = doubt.next_change(shell, why)
-        shell.executed()
-        shell.end(0, why)
-    stops = shell.enter(Command(text, Tool.NET, OnNode(NodeVerb.STOP, node, FOREVER)), line)
-    if {"/r", "/g"} & set(options):
-        starts = Command(f"{node} starts again", Tool.NET, OnNode(NodeVerb.START, node, FOREVER))
-        shell.waiting = (Pause(BOOT), replace(shell.enter(starts, line), location=here))
-    if left is not None:
-        shell.waiting = (left, *shell.waiting)
-    return replace(stops, location=here)
+        return _shut_down_here(shell, stop, line, restarts=restarts)
+    timeout = re.search(r"\s[-/]t(?:[:\s]+|(?=\d)|\Z)(\S*)", text, re.IGNORECASE)
+    seconds = timeout[1].strip('"') if timeout else "0" if "/p" in options else "30"
+    if not seconds.isdecimal():
+        return shell.pass_over(line, text, "/t needs a number of seconds", 1)
+    return shell.enter(replace(stop, shutdown=Shutdown(restarts, int(seconds) * SECOND)), line)
+
+
+def _shut_down_here(shell: Shell, stop: Command, line: int, *, restarts: bool) -> Ask:
+    """The script ends with the node that it runs on."""
+    node, here = shell.node, shell.location(line)
+    why = f"{node}, where the script runs, shuts down before: nothing from here on is run"
+    left = doubt.next_change(shell, why)
+    shell.executed()
+    shell.end(0, why)
+    start = Command(f"{node} starts again", Tool.NET, OnNode(NodeVerb.START, node, FOREVER))
+    back = (Pause(BOOT), replace(shell.enter(start, line), location=here)) if restarts else ()
+    shell.waiting = back if left is None else (left, *back)
+    return replace(shell.enter(stop, line), location=here)
 
 
 def _taskkill(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:

@@ -10,6 +10,7 @@ Sources:  the pages of the cmdlets of Microsoft.PowerShell.Core, Utility and Man
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from failsim.scenario.harmless_cmdlets import LOOKING, QUIET
@@ -73,23 +74,28 @@ CMDLETS: dict[str, Cmdlet] = {
 }
 
 
-def _check_arguments(shell: Shell, stage: Stage) -> None:
-    """Look up a cmdlet that is harmless only with some arguments, and report it if it has others."""
+Take = Callable[[Shell, Stage, Any], None]
+
+
+def _if_allowed(take: Take, shell: Shell, stage: Stage, item: Any) -> None:
+    """Run a cmdlet that is harmless only with some arguments, and report it if it has others."""
     words: list[str | None] = []
     for kind, name, value, _ in arguments(shell, stage.call):
         words += [f"-{name}"] if kind in ("parameter", "named") else []
         if kind != "parameter":
             words.append(None if any(type(item) is Unknown for item in each(value)) else text_of(value))
     stage.harmless = is_harmless(stage.does, words, declared=shell.surroundings.inputs.harmless)
-    if not stage.harmless:
-        why = Reason(f"{stage.does} is not supported with these arguments", how_to_declare(stage.does))
-        programs.pass_over(shell, stage.call.text.partition("\n")[0].rstrip(), why, stage.call.line)
+    if stage.harmless:
+        take(shell, stage, item)
+        return
+    shell.prove()
+    why = Reason(f"{stage.does} is not supported with these arguments", how_to_declare(stage.does))
+    shell.pass_over(stage.call.line, stage.call.text.partition("\n")[0].rstrip(), why)
+    _look_up(shell, stage, item)
 
 
-def _swallow(shell: Shell, stage: Stage, item: Any) -> None:
-    """Output that goes to the screen, to a file or nowhere. With unsupported arguments it may be passed on."""
-    if not stage.harmless and may_change(stage.does):
-        _look_up(shell, stage, item)
+def _swallow(_: Shell, __: Stage, ___: Any) -> None:
+    """What goes to the screen, to a file or nowhere."""
 
 
 def _look_up(shell: Shell, stage: Stage, _: Any) -> None:
@@ -99,13 +105,8 @@ def _look_up(shell: Shell, stage: Stage, _: Any) -> None:
         shell.write([programs.found_by(stage.does)], stage.out)
 
 
-BEGIN = {
-    **dict.fromkeys(filter(may_change, (*QUIET, *LOOKING)), _check_arguments),
-    **objects.BEGIN,
-    **saying.BEGIN,
-    **variables.BEGIN,
-}
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+BEGIN = {**objects.BEGIN, **saying.BEGIN, **variables.BEGIN}
+TAKE: dict[str, Take] = {
     **dict.fromkeys(QUIET, _swallow),
     **dict.fromkeys(LOOKING, _look_up),
     "Get-Content": programs.content,
@@ -123,6 +124,7 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     **paths.TAKE,
     **clusters.TAKE,
 }
+TAKE |= {name: partial(_if_allowed, TAKE[name]) for name in (*QUIET, *LOOKING) if may_change(name)}
 FINISH = {**objects.FINISH, **ordering.FINISH, **files.FINISH, **texts.FINISH, **showing.FINISH}
 THEN: dict[str, Callable[..., None]] = {
     "nothing": lambda _: None,
