@@ -17,6 +17,7 @@ from failsim.cluster.profile import Profile
 from failsim.explore.check import Check
 from failsim.explore.replay import tell
 from failsim.history import events
+from failsim.history.account import STOPPED
 from failsim.judge.conditions import OtherOwner, OwnerCondition
 from failsim.judge.verdict import Verdict
 from failsim.registry import physical
@@ -149,15 +150,13 @@ def _problem(
 
 def _stops_before_any_change(verdict: Verdict) -> bool:
     changed = any(command.is_change for command in verdict.monitor.commands.values())
-    return not changed and all(getattr(entry, "code", "") == "stopped" for entry in verdict.unresolved)
+    return not changed and all(entry.code == STOPPED for entry in verdict.unresolved)
 
 
 def _only_stops(checked: Check) -> bool:
     """Whether a check is inconclusive only because the script stops."""
     return (
-        checked.passed is None
-        and not checked.unfinished
-        and all(getattr(each, "code", "") == "stopped" for each in checked.unresolved)
+        checked.passed is None and not checked.unfinished and all(each.code == STOPPED for each in checked.unresolved)
     )
 
 

@@ -122,15 +122,15 @@ class Steps:
         named = "powershell" if shell is None else self._source.known(shell, tuple(SHELLS), "shell")
         around = Surroundings(names_of(self.plan), node)
         try:
-            start(named, text.value, around)
-        except SyntaxProblem as problem:
-            line = text.value.count("\n", 0, problem.offset) + 1
-            raise self._source.fail(text, f"line {line}: {problem.problem}") from None
-        try:
             inputs = supplied(**{key: _as_written(item.value[key]) for key in KEYS if key in item.value})
             check_fit(inputs, named, around)
         except InputError as error:
             raise self._source.fail(item.value[error.name], str(error)) from None
+        try:
+            start(named, text.value, replace(around, inputs=inputs))
+        except SyntaxProblem as problem:
+            line = text.value.count("\n", 0, problem.offset) + 1
+            raise self._source.fail(text, f"line {line}: {problem.problem}") from None
         self.scripts = True
         self._scripts.append(text.value)
         length = 0 if pace is None else self._source.span(pace)

@@ -1,0 +1,79 @@
+"""Every report shows the account: remedies, commands that were not reached, assumptions, and called files."""
+
+import json
+from pathlib import Path
+
+import failsim
+import pytest
+from click.testing import CliRunner
+from failsim.cli import main
+from failsim.report.junit import junit
+from failsim.report.markdown import markdown
+
+from tests.cli.test_inputs import SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
+
+TEXT = f"Send-Note\nif ($false) {{ {SET.format(1)} }}\nReset-Everything\n{SET.format(8080)}\n"
+OPTIONS = ("--harmless", "Send-Note")
+
+
+def page(*options):
+    runbook("a.ps1", TEXT, *OPTIONS, "--page", "a.html", *options)
+    return Path("a.html").read_text("utf-8").partition("<script")[0]
+
+
+def written():
+    runbook("a.ps1", TEXT, *OPTIONS, "--scenario", "out.yaml")
+    return failsim.run(failsim.load("out.yaml"))
+
+
+REPORTS = {
+    **{
+        " ".join(options) or "terminal": lambda options=options: runbook("a.ps1", TEXT, *OPTIONS, *options).output
+        for form in ((), ("--format", "lines"), ("--format", "sarif"))
+        for options in (form, ("--check", *form))
+    },
+    "page": page,
+    "run": lambda: written() and CliRunner().invoke(main, ["run", "out.yaml"]).output,
+    "markdown": lambda: markdown(written()),
+    "junit": lambda: junit([written()]).decode(),
+}
+
+
+@pytest.mark.parametrize("report", REPORTS.values(), ids=REPORTS)
+def test_a_report_has_the_whole_account(report):
+    shown = " ".join(report().lower().replace("not-reached", "not reached").split())
+    assert "--harmless reset-everything" in shown
+    assert "not reached" in shown
+    assert "send-note (declared harmless)" in shown
+
+
+def test_a_script_that_reaches_no_edit_is_not_said_to_have_none():
+    result = runbook("a.ps1", f"if ($false) {{ {SET.format(1)} }}")
+    assert (result.exit_code, result.stdout.splitlines()[-1]) == (0, "The script changed nothing: line 1 did not run.")
+    assert runbook("a.ps1", "Get-Date").stdout.splitlines()[-1].startswith("No line writes to a registry")
+
+
+def test_a_finding_in_a_called_file_names_that_file_and_line():
+    Path("Inner.ps1").write_text(f"{SET.format(1)}\n{STOP}\n{SET.format(2)}\n{START}\n", "utf-8")
+
+    def shown(*options):
+        return runbook("a.ps1", "\n& .\\Inner.ps1", *options).stdout
+
+    assert "Inner.ps1 line 3 (called from line 2) is lost" in shown()
+    for how in ((), ("--check",)):
+        assert shown("--format", "lines", *how).startswith("Inner.ps1:3:1: lost: ")
+    (place,) = json.loads(shown("--format", "sarif"))["runs"][0]["results"][0]["locations"]
+    assert place["physicalLocation"]["artifactLocation"]["uri"] == "Inner.ps1"
+    write = json.loads(shown("--json"))["writes"][1]
+    assert (write["label"], write["called_file"], write["called_line"]) == ("line 2", "Inner.ps1", 3)
+
+
+def test_a_pasted_line_that_a_shell_runs_keeps_its_line_number():
+    piped = f"{SET.format('$_')}".replace("Set-", "8080 | ForEach-Object { Set-") + " }"
+    assert runbook("a.txt", f"{STOP}\n\n{piped}\n{START}", "--format", "lines").stdout.startswith("a.txt:3:1: lost: ")
+
+
+def test_a_rejected_command_is_a_finding_and_no_correction():
+    text = "Get-Date\nAdd-ClusterCheckpoint Spooler -RegistryCheckpoint 'SOFTWARE\\Contoso\\Spooler'\n"
+    assert runbook("a.ps1", text, "--format", "lines").stdout.startswith("a.ps1:2:1: rejected: ")
+    assert runbook("a.ps1", text, "--fix").stdout.startswith("# NOT CORRECTED, do not use it: line 3 ")

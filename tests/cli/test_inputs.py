@@ -1,0 +1,165 @@
+"""What the user supplies to a procedure without editing it: arguments, a call, variables and harmless commands."""
+
+import json
+from pathlib import Path
+
+import failsim
+import pytest
+from click.testing import CliRunner
+from failsim.cli import main
+from failsim.shells.choosing import Form, detect
+from failsim.shells.surroundings import Surroundings, names_of
+
+CLUSTER = r"""
+scenario: A print cluster
+cluster:
+  profile: wsfc
+  nodes: [NODE1, NODE2]
+  groups:
+    Print Group:
+      resources:
+        Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler']}
+registry:
+  all:
+    HKLM\SOFTWARE\Contoso\Spooler: {Port: 80}
+"""
+KEY = r"HKLM\SOFTWARE\Contoso\Spooler"
+SET = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Spooler Port {}"
+ADD = rf"reg add {KEY} /v Port /t REG_DWORD /d {{}} /f"
+FUNCTION = f"function Set-Port([int]$Port) {{\n  {SET.format('$Port')}\n}}\n"
+STOP, START = "Stop-ClusterResource Spooler", "Start-ClusterResource Spooler"
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("cluster.yaml").write_text(CLUSTER, "utf-8")
+
+
+def runbook(file, text, *options):
+    Path(file).write_text(text, "utf-8")
+    return CliRunner().invoke(main, ["runbook", file, "--cluster", "cluster.yaml", *options])
+
+
+def port(document):
+    return document["registry"]["NODE2"][KEY]["Port"]
+
+
+SUPPLIED = {
+    "named arguments": ("a.ps1", f"param([Parameter(Mandatory)][int]$P)\n{SET.format('$P')}", "--", "-P", "8080"),
+    "arguments of a batch file": ("a.cmd", ADD.format("%2"), "--", "--check", "8080"),
+    "a call": ("a.ps1", FUNCTION, "--call", "Set-Port -Port 8080"),
+    "a call into a module": ("a.psm1", FUNCTION, "--call", "Set-Port 8080"),
+    "a variable of a script": ("a.ps1", SET.format("$env:Port"), "--env", "PORT=8080"),
+    "a variable of a batch file": ("a.cmd", ADD.format("%PORT%"), "--env", "port=8080"),
+    "a variable of pasted cmd": ("a.txt", f"C:\\> {ADD.format('%PORT%')}", "--env", "PORT=8080"),
+    "a variable of pasted PowerShell": ("a.txt", f"rem port\n{ADD.format('$env:PORT')}", "--env", "PORT=8080"),
+    "a variable of a ticket": ("a.txt", f"Hi team,\n\n1. {ADD.format('%PORT%')}", "--env", "PORT=8080"),
+    "a harmless cmdlet": ("a.ps1", f"Send-Note x\n{SET.format(8080)}", "--harmless", "send-note"),
+    "a harmless program": ("a.cmd", f"notify.exe /x\n{ADD.format(8080)}", "--harmless", "notify"),
+    "a harmless pasted cmdlet": ("a.txt", f"Send-Note x\n{ADD.format(8080)}", "--harmless", "Send-Note"),
+    "a harmless pasted program": ("a.txt", f"notify /x\n{SET.format(8080)}", "--harmless", "notify.exe"),
+    "a harmless step": ("a.txt", f"Hi team,\n\n1. notify.exe /x\n2. {ADD.format(8080)}", "--harmless", "notify"),
+    "a comment above a pasted line": ("a.txt", f"# failsim: harmless\nnotify /x\n{ADD.format(8080)}"),
+    "a comment on a pasted line": ("a.txt", f"Send-Note x # failsim: harmless\n{ADD.format(8080)}"),
+    "a comment in a ticket": ("a.txt", f"Hi team,\n\n// failsim: harmless\n1. notify.exe /x\n2. {ADD.format(8080)}"),
+}
+
+
+@pytest.mark.parametrize("call", SUPPLIED.values(), ids=SUPPLIED)
+def test_an_input_is_used_listed_and_kept_in_the_scenario_and_the_token(call):
+    file, text, *options = call
+    result = runbook(file, text, "--json", "--scenario", "out.yaml", *options)
+    document = json.loads(result.stdout)
+    assert (result.exit_code, port(document)) == (0, 8080)
+    assert document["assumptions"]
+    for again in (failsim.run(failsim.load("out.yaml")), failsim.replay(document["replay"])):
+        assert (again.passed, port(again.to_json())) == (True, 8080)
+
+
+WRONG = {
+    "arguments for a ticket": ("a.txt", ["--", "80"], "only a .ps1, .cmd or .bat script takes arguments"),
+    "a stray word": ("a.ps1", ["80"], "unexpected argument '80'; arguments for the script go last, after '--'"),
+    "a stray parameter": ("a.ps1", ["-Port", "80"], "unexpected argument '-Port'"),
+    "a call for a batch file": ("a.cmd", ["--call", "x"], "--call 'x': only a PowerShell script has functions"),
+    "a call that does not parse": ("a.ps1", ["--call", "x ("], "--call 'x (': "),
+    "an empty call": ("a.ps1", ["--call", " "], "--call is empty"),
+    "a variable without a value": ("a.cmd", ["--env", "PORT"], "expected NAME=VALUE"),
+    "a variable without a name": ("a.cmd", ["--env", "=1"], "not a variable name"),
+    "bytes that are no text": ("a.cmd", ["--env", "A=\udcff"], "not valid text"),
+    "the computer's name": ("a.cmd", ["--env", "ComputerName=NODE2"], "is the node that runs the script"),
+    "a modelled program": ("a.cmd", ["--harmless", r"C:\Windows\System32\REG.exe"], "cannot be skipped"),
+    "an alias of a modelled cmdlet": ("a.ps1", ["--harmless", "sp"], "cannot be skipped"),
+    "a whole command line": ("a.cmd", ["--harmless", "msiexec /qn"], "give one command name"),
+    "a wildcard": ("a.ps1", ["--harmless", "Set-*"], "give one command name"),
+}
+
+
+@pytest.mark.parametrize(("file", "options", "says"), WRONG.values(), ids=WRONG)
+def test_wrong_use_is_one_line(file, options, says):
+    result = runbook(file, ADD.format(8080), *options)
+    assert (result.exit_code, result.stdout, result.stderr.count("\n")) == (2, "", 1)
+    assert says in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("text", "option"),
+    [("notify.exe /x", "--harmless notify.exe"), (ADD.format("%P%"), "--env P="), (SET.format("$env:P"), "--env P=")],
+)
+def test_a_pasted_line_that_is_refused_names_its_option(text, option):
+    assert option in runbook("a.txt", f"{ADD.format(1)}\n{text}").stderr
+
+
+def test_a_wrong_input_of_a_scenario_has_its_place():
+    with pytest.raises(failsim.ScenarioError, match=r":16:15: harmless 'reg'"):
+        failsim.loads(f"{CLUSTER}steps:\n  - shell: cmd\n    script: notify\n    harmless: [reg]\n")
+
+
+def test_declaring_one_command_harmless_hides_no_other_on_its_line():
+    lost = f"{STOP}\nSend-Note x; {SET.format(8080)}\n{START}"
+    result = runbook("a.txt", lost, "--harmless", "Send-Note", "--format", "lines")
+    assert (result.exit_code, result.stdout.startswith("a.txt:2:1: lost: ")) == (1, True)
+    assert runbook("a.txt", "Send-Note x; Reset-Everything", "--harmless", "Send-Note").exit_code == 3
+
+
+def test_an_argument_may_name_a_file_beside_the_script():
+    Path("port.reg").write_text(f'REGEDIT4\n\n[HKEY_LOCAL_MACHINE{KEY[4:]}]\n"Port"=dword:00001f90\n', "utf-8")
+    assert port(json.loads(runbook("a.cmd", "reg import %1", "--json", "--", "port.reg").stdout)) == 8080
+
+
+def test_the_fix_is_tried_with_the_inputs():
+    lines = ["param([Parameter(Mandatory)][int]$P)", STOP, SET.format("$P"), START]
+    result = runbook("a.ps1", "\n".join(lines), "--fix", "--", "-P", "8080")
+    assert (result.exit_code, result.stdout.splitlines()) == (0, [lines[0], lines[2], STOP, START])
+
+
+def test_the_library_takes_the_same():
+    text = f"param($P)\nSend-Note\nfunction Go {{ {SET.format('([int]$P + [int]$env:Q)')} }}"
+    inputs = {"arguments": [8000], "call": "Go", "env": {"Q": 80}, "harmless": ["Send-Note"]}
+    run = failsim.run(failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=text, **inputs))
+    assert (run.passed, port(run.to_json())) == (True, 8080)
+    assert {"8000", "Go", "Q=80", "Send-Note"} <= {each.text for each in run.assumptions}
+    with pytest.raises(ValueError, match="must be a list of words"):
+        failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=text, arguments="-P 1")
+
+
+FORMS = {
+    "a prompt in comment help": ("a.ps1", "<#\n.EXAMPLE\nPS> .\\a.ps1\n#>\n$x = 1", Form.POWERSHELL, True),
+    "a prompt in a here-string": ("a.ps1", "$usage = @'\nIt's\nPS C:\\> .\\a.ps1\n'@", Form.POWERSHELL, True),
+    "a prompt in a long string": ("a.ps1", 'Write-Host "Usage:\nC:\\> a.ps1"', Form.POWERSHELL, True),
+    "a module": ("a.PSM1", FUNCTION, Form.POWERSHELL, True),
+    "a redirected program": ("a.cmd", r"C:\Windows\System32\reg.exe query HKLM >nul", Form.CMD, True),
+    "a prompt that is jumped over": ("a.cmd", "goto main\nC:\\> a.cmd 80\n:main\necho x", Form.CMD, True),
+    "a session that is named like a script": ("a.ps1", f"PS C:\\> {SET.format(1)}", Form.COMMANDS, False),
+    "plain commands": ("a.txt", ADD.format(1), Form.COMMANDS, False),
+    "a typed variable": ("a.txt", f"[int]$p = 1\n{SET.format('$p')}", Form.POWERSHELL, False),
+    "a typed list": ("a.txt", f"[ValidateCount(1,2)][int[]] $p = 1\n{SET.format('$p[0]')}", Form.POWERSHELL, False),
+    "a pasted variable of cmd": ("a.txt", f"set P=1\n{ADD.format('%P%')}", Form.CMD, False),
+    "sentences": ("a.txt", f"Hi team,\nplease change the port:\n\n    {ADD.format(1)}", Form.TICKET, False),
+}
+
+
+@pytest.mark.parametrize(("file", "text", "form", "is_file"), FORMS.values(), ids=FORMS)
+def test_the_form_of_a_procedure_is_detected(file, text, form, is_file):
+    found = detect(text, file, Surroundings(names_of(failsim.loads(CLUSTER).cluster), "NODE1"))
+    assert (found.form, found.is_file) == (form, is_file)

@@ -1,0 +1,105 @@
+"""A pass says on which owner it depends, the guard that it shows works, and `--any-owner` makes it a failure."""
+
+import json
+from pathlib import Path
+
+import failsim
+import pytest
+
+from tests.cli.test_inputs import ADD, CLUSTER, KEY, SET, folder, runbook  # noqa: F401 - the fixture
+
+EDIT = SET.format(8080)
+ON_THE_OWNER = f"Invoke-Command (Get-ClusterGroup 'Print Group').OwnerNode.Name {{ {EDIT} }}"
+GUARD = "if ((Get-ClusterGroup 'Print Group').OwnerNode.Name -ne $env:COMPUTERNAME) {{ {} }}"
+
+
+def passed(file, text, cluster=CLUSTER):
+    return failsim.run(failsim.runbook(file, failsim.loads(cluster), text=text, any_owner=True)).passed
+
+
+def conditions(text, cluster=CLUSTER, file="a.ps1"):
+    return failsim.owner_conditions(file, failsim.loads(cluster), text=text)
+
+
+@pytest.mark.parametrize("how", [(), ("--check",)], ids=["run", "check"])
+@pytest.mark.parametrize("form", [(), ("--json",), ("--format", "lines"), ("--format", "sarif")], ids=str)
+def test_every_output_has_the_guard_and_only_any_owner_fails(how, form):
+    for more, status in (((), 0), (("--any-owner",), 1)):
+        result = runbook("a.ps1", EDIT, *how, *form, *more)
+        assert result.exit_code == status
+        assert ".OwnerNode.Name -ne $env:COMPUTERNAME" in result.output
+        assert "line 1 is lost (wrong-node)" in " ".join(result.output.split())
+
+
+def test_the_page_has_the_condition_and_no_correction_for_the_other_owner():
+    assert runbook("a.ps1", EDIT, "--page", "a.html").exit_code == 0
+    assert "survives the next failover, if NODE1 owns Print Group." in Path("a.html").read_text("utf-8")
+    assert runbook("a.ps1", EDIT, "--page", "a.html", "--any-owner").exit_code == 1
+    page = Path("a.html").read_text("utf-8")
+    assert ("<h2>Owner of Print Group</h2>" in page, "<h2>Corrected</h2>" in page) == (True, False)
+
+
+def test_the_failing_owner_can_be_replayed_and_written():
+    document = json.loads(runbook("a.ps1", EDIT, "--any-owner", "--json", "--scenario", "out.yaml").stdout)
+    assert "with Print Group on NODE2" in document["scenario"]
+    assert failsim.replay(document["replay"]).passed is failsim.run(failsim.load("out.yaml")).passed is False
+
+
+GUARDED = {
+    "PowerShell": ("a.ps1", EDIT, CLUSTER),
+    "PowerShell on a named node": ("a.ps1", f"Invoke-Command NODE1 {{ {EDIT} }}", CLUSTER),
+    "a role with a quote": ("a.ps1", EDIT, CLUSTER.replace("Print Group", "Bob's 100% role")),
+    "a batch file": ("a.cmd", ADD.format(8080), CLUSTER),
+    "a batch file without cmdlets": ("a.cmd", ADD.format(8080), CLUSTER.replace("wsfc", "nt4")),
+    "pasted lines": ("a.txt", ADD.format(8080), CLUSTER),
+    "a ticket": ("a.txt", f"1. {ADD.format(8080)}\n2. Restart the role.", CLUSTER),
+}
+
+
+@pytest.mark.parametrize(("file", "text", "cluster"), GUARDED.values(), ids=GUARDED)
+def test_with_the_guard_it_passes_with_any_owner_and_still_makes_its_change(file, text, cluster):
+    (condition,) = conditions(text, cluster, file)
+    guarded = f"{condition.guard}\n{text}"
+    assert (passed(file, text, cluster), passed(file, guarded, cluster)) == (False, True)
+    assert failsim.run(failsim.runbook(file, failsim.loads(cluster), text=guarded)).writes
+
+
+def test_a_guarded_script_passes_every_schedule_with_any_owner():
+    assert runbook("a.ps1", f"{GUARD.format('throw')}\n{EDIT}", "--check", "--any-owner").exit_code == 0
+
+
+@pytest.mark.parametrize(
+    ("text", "result"),
+    [
+        (ON_THE_OWNER, True),
+        (f"{GUARD.format('return')}\n{EDIT}", True),
+        (f"{GUARD.format('exit 1')}\n{EDIT}", True),
+        (f"{EDIT}\n{GUARD.format('throw')}", False),
+        (f"{GUARD.format('Write-Warning passive')}\n{EDIT}", False),
+        (f"{GUARD.format('Reset-Everything; throw')}\n{EDIT}", None),
+        (f"{GUARD.format('Stop-ClusterResource Spooler; throw')}\n{EDIT}", None),
+        (GUARD.format(EDIT), False),
+    ],
+    ids=["follows", "returns", "exits", "too late", "only warns", "unknown first", "changes first", "only elsewhere"],
+)
+def test_only_a_stop_before_any_change_is_safe(text, result):
+    assert passed("a.ps1", text) is result
+    assert bool(conditions(text)) is not result
+
+
+def test_only_possible_owners_are_tried():
+    three = CLUSTER.replace("NODE2]", "NODE2, NODE3]").replace("{check", "{possible_owners: [NODE1, NODE3], check")
+    assert [[other.node for other in each.others] for each in conditions(EDIT, three)] == [["NODE3"]]
+
+
+def test_the_other_owner_has_the_checkpointed_data_as_after_a_failover():
+    stale = CLUSTER.replace("  all:", "  NODE1:")
+    assert KEY in stale
+    assert conditions(ON_THE_OWNER, stale) == ()
+
+
+def test_the_usual_call_tries_a_few_owners_and_names_the_rest():
+    Path("cluster.yaml").write_text(CLUSTER.replace("NODE2]", "NODE2, N3, N4, N5, N6]"), "utf-8")
+    (condition,) = json.loads(runbook("a.ps1", ON_THE_OWNER, "--json").stdout)["owner_conditions"]
+    assert (condition["others"], condition["untried"]) == ([], ["N6"])
+    assert "owner_conditions" not in json.loads(runbook("a.ps1", ON_THE_OWNER, "--json", "--any-owner").stdout)
