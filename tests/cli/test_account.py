@@ -10,7 +10,7 @@ from failsim.cli import main
 from failsim.report.junit import junit
 from failsim.report.markdown import markdown
 
-from tests.cli.test_inputs import SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
+from tests.cli.test_inputs import CLUSTER, SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
 
 TEXT = f"Send-Note\nif ($false) {{ {SET.format(1)} }}\nReset-Everything\n{SET.format(8080)}\n"
 OPTIONS = ("--harmless", "Send-Note")
@@ -77,3 +77,18 @@ def test_a_rejected_command_is_a_finding_and_no_correction():
     text = "Get-Date\nAdd-ClusterCheckpoint Spooler -RegistryCheckpoint 'SOFTWARE\\Contoso\\Spooler'\n"
     assert runbook("a.ps1", text, "--format", "lines").stdout.startswith("a.ps1:2:1: rejected: ")
     assert runbook("a.ps1", text, "--fix").stdout.startswith("# NOT CORRECTED, do not use it: line 3 ")
+
+
+def test_a_finding_in_the_text_of_call_is_reported_in_the_script():
+    call = f"Stop-It; {SET.format(1)}; {START}"
+    shown = runbook("a.ps1", f"function Stop-It {{ {STOP} }}", "--call", call, "--format", "lines").stdout
+    assert (shown.startswith("a.ps1:1:1: lost: "), shown.endswith("(in --call)\n")) == (True, True)
+
+
+@pytest.mark.ci
+def test_pytest_warns_of_a_command_that_was_not_reached(pytester):
+    pytester.makefile(".yaml", cluster=CLUSTER)
+    runbook("a.ps1", f"if ($false) {{ {SET.format(1)} }}", "--scenario", str(pytester.path / "out.yaml"))
+    result = pytester.runpytest_inprocess(pytester.path / "out.yaml", "-p", "no:playwright", "-p", "no:xdist")
+    result.assert_outcomes(passed=1)
+    result.stdout.fnmatch_lines(["*line 1 was not reached*"])

@@ -111,6 +111,8 @@ def test_a_pasted_line_that_is_refused_names_its_option(text, option):
 
 
 def test_a_wrong_input_of_a_scenario_has_its_place():
+    with pytest.raises(failsim.ScenarioError, match=r":14:13: .*'Prt'"):
+        failsim.loads(f"{CLUSTER}steps:\n  - script: '[CmdletBinding()] param($Port)'\n    arguments: [-Prt, 1]\n")
     with pytest.raises(failsim.ScenarioError, match=r":16:15: harmless 'reg'"):
         failsim.loads(f"{CLUSTER}steps:\n  - shell: cmd\n    script: notify\n    harmless: [reg]\n")
 

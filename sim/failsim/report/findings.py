@@ -80,28 +80,31 @@ def notes(assumptions: Iterable[Entry], conditions: Iterable[OwnerCondition] = (
     return [*_of_entries(assumptions, ASSUMED), *owners]
 
 
-def _placed(finding: Finding, file: str) -> tuple[str, str]:
-    """The file of a finding and its message. A called file is beside the procedure."""
+def _placed(finding: Finding, file: str) -> tuple[str, int, str]:
+    """The file and line of a finding, and its message. A called file is beside the procedure."""
     location, _, message = finding
     if not location.file:
-        return file, message
+        return file, location.line, message
+    if not PurePath(location.file).suffix:  # the text of an option, such as --call
+        return file, location.main_line, f"{message} (in {location.file})"
     path = PurePath(file)
-    return str(path.parent / location.file), f"{message} (called from {path.name} line {location.called_at})"
+    called = f"{message} (called from {path.name} line {location.called_at})"
+    return str(path.parent / location.file), location.line, called
 
 
 def as_lines(found: Iterable[Finding], file: str) -> Iterator[str]:
     """`change.ps1:14:1: lost: ...`, as compilers write it."""
     for each in found:
-        where, message = _placed(each, file)
-        yield f"{where}:{each.location.line}:1: {'note: ' * (each.rule in (ASSUMED, OWNER))}{each.rule}: {message}"
+        where, line, message = _placed(each, file)
+        yield f"{where}:{line}:1: {'note: ' * (each.rule in (ASSUMED, OWNER))}{each.rule}: {message}"
 
 
 def as_sarif(found: Sequence[Finding], file: str, noted: Sequence[Finding] = ()) -> dict[str, Any]:
     """The same as a document of SARIF 2.1.0. The notes are notifications of the invocation."""
 
     def entry(finding: Finding, level: str) -> dict[str, Any]:
-        where, message = _placed(finding, file)
-        region = {"startLine": finding.location.line, "startColumn": 1}
+        where, line, message = _placed(finding, file)
+        region = {"startLine": line, "startColumn": 1}
         physical = {"artifactLocation": {"uri": PurePath(where).as_posix()}, "region": region}
         return {"level": level, "message": {"text": message}, "locations": [{"physicalLocation": physical}]}
 

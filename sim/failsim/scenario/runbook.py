@@ -38,8 +38,9 @@ from failsim.scenario.typed import (
     tool_of,
 )
 from failsim.scenario.words import CommandError
+from failsim.shells.choosing import shell_for
 from failsim.shells.inputs import Inputs
-from failsim.shells.line import Piece, pieces, shell_for
+from failsim.shells.line import Piece, pieces
 from failsim.shells.surroundings import names_of
 
 __all__ = ["RUNBOOK_FILE", "SURVIVES", "Line", "Runbook", "as_text", "parse_pace", "written_span"]

@@ -7,7 +7,6 @@ from enum import StrEnum
 from pathlib import PureWindowsPath
 from typing import NamedTuple
 
-from failsim.history.events import NO_COMMAND
 from failsim.registry import EMPTY
 from failsim.scenario.not_here import PROMPT
 from failsim.scenario.typed import REMARK, Typed, as_in_a_file, begins_a_command, behind_prompts, in_sessions, lines
@@ -48,6 +47,14 @@ _NO_CODE = {
 
 _REDIRECTED = re.compile(r"[A-Za-z]:.*(?:\s\d?>|\s[-/]\w|\.(?:exe|com|cmd|bat|ps1)\b)", re.IGNORECASE)
 """A program that is called by its path, with its output sent to a file. It looks like a prompt."""
+
+_POWERSHELL = re.compile(
+    r"[$(\[{&]|(?:if|while|for|switch)\s*\(|(?:[a-z]+-[a-z]+|icm|sleep|iex|foreach|%|\?)(?=\s|\Z)", re.IGNORECASE
+)
+_IN_POWERSHELL = re.compile(
+    r"""(?:"[^"]*"|'[^']*'|[^"'])*?(?:;|\s\#|\|\s*(?:[a-z]+-[a-z]|%|\?|ft\b|fl\b))""", re.IGNORECASE
+)
+_PRINTS = re.compile(r"(?:echo|rem|title|set)(?![\w-])", re.IGNORECASE)
 
 _DECIDES = {
     "powershell": re.compile(
@@ -101,6 +108,14 @@ def _is_pasted_session(text: str, form: Form) -> bool:
     return any(prompt is not None and not _REDIRECTED.match(prompt[0]) for prompt in prompts)
 
 
+def shell_for(line: str) -> str:
+    """The shell that a line is for, by its name: cmd.exe, unless it has what only PowerShell knows."""
+    line = line.lstrip()
+    if _PRINTS.match(line):
+        return "cmd"
+    return "powershell" if _POWERSHELL.match(line) or _IN_POWERSHELL.match(line) else "cmd"
+
+
 def decides(text: str) -> bool:
     """Whether a text has lines that matter to later ones."""
     return any(each.search(text) for each in _DECIDES.values())
@@ -126,16 +141,14 @@ def shell_of(text: str, surroundings: Surroundings) -> str | None:
 
 def _is_told(text: str, surroundings: Surroundings) -> bool:
     """Whether a text says on which nodes its commands are typed, or how the cluster was."""
-    from failsim.scenario.prose.commands import Claim, Instruction
+    from failsim.scenario.prose.commands import Instruction, Said
     from failsim.scenario.prose.doubts import doubted
     from failsim.scenario.prose.page import page_of
     from failsim.scenario.prose.reading import read
 
     reading = read(text, surroundings.names, surroundings.registry or EMPTY)
     found = [] if reading is None else doubted(reading, page_of(text), surroundings.names, surroundings.node)
-    return any(each.nodes if isinstance(each, Instruction) else each.why != NO_COMMAND for each in found) or any(
-        isinstance(each, Claim) for each in found
-    )
+    return any(each.nodes if isinstance(each, Instruction) else not isinstance(each, Said) for each in found)
 
 
 def _is_typed(line: Typed) -> bool:

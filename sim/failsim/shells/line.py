@@ -19,6 +19,7 @@ from failsim.scenario.powershell import SHOWN_OTHERWISE
 from failsim.scenario.words import CommandError, Files, Names, Word, named
 from failsim.shells.batch import variables
 from failsim.shells.batch.programs import STARTERS
+from failsim.shells.choosing import shell_for
 from failsim.shells.copying import TOOLS
 from failsim.shells.disks import RunFile
 from failsim.shells.machine import Answer, Ask, End, Enter, Look, Note, PassOver, Pause, Say
@@ -47,25 +48,8 @@ _SET = ("computername", "errorlevel", *variables.KNOWN, *variables.ASSUMED)
 
 _IDLE = re.compile(rf"@?(?:(?:{'|'.join(map(re.escape, IDLE))})(?![\w-])|\$\w+Preference\s*=)", re.IGNORECASE)
 
-_POWERSHELL = re.compile(
-    r"[$(\[{&]|(?:if|while|for|switch)\s*\(|(?:[a-z]+-[a-z]+|icm|sleep|iex|foreach|%|\?)(?=\s|\Z)", re.IGNORECASE
-)
-_IN_POWERSHELL = re.compile(
-    r"""(?:"[^"]*"|'[^']*'|[^"'])*?(?:;|\s\#|\|\s*(?:[a-z]+-[a-z]|%|\?|ft\b|fl\b))""", re.IGNORECASE
-)
-_PRINTS = re.compile(r"(?:echo|rem|title|set)(?![\w-])", re.IGNORECASE)
-
-
 _KEEPS = re.compile(r">\s*(?!&|nul\b)[^\s>]", re.IGNORECASE)
 """What a line prints goes into a file."""
-
-
-def shell_for(line: str) -> str:
-    """The shell that a line is for, by its name: cmd.exe, unless it has what only PowerShell knows."""
-    line = line.lstrip()
-    if _PRINTS.match(line):
-        return "cmd"
-    return "powershell" if _POWERSHELL.match(line) or _IN_POWERSHELL.match(line) else "cmd"
 
 
 def pieces(line: str, shell: str, names: Names, node: str) -> list[Piece] | None:

@@ -165,7 +165,7 @@ class Steps:
         self, item: Item, lines: list[Item], there: str | None, text: str | None, error: ScenarioError
     ) -> Do | App | Script:
         """The same commands as plain ones; or the script that they are, if `text` may be one. Raises ScenarioError."""
-        from failsim.shells.line import shell_for  # noqa: PLC0415 - only where a line is no command
+        from failsim.shells.choosing import shell_for  # noqa: PLC0415 - only where a line is no command
 
         shell = "powershell" if any(shell_for(each.value) == "powershell" for each in lines) else "cmd"
         node = there or self._node(item)
