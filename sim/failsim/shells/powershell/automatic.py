@@ -5,6 +5,7 @@ Sources:  about_Automatic_Variables, about_Preference_Variables, about_Environme
 
 from __future__ import annotations
 
+import ntpath
 from collections.abc import Callable
 from typing import Any
 
@@ -41,7 +42,24 @@ def _host(_: Any) -> Thing:
     return Thing(f"{_SPACE}.Internal.Host.InternalHost", said, "$Host")
 
 
-_SCRIPT = Thing("Command", (("Name", "change.ps1"), ("Path", f"{FOLDER}\\change.ps1")), "change.ps1")
+def _invocation(shell: Any) -> Thing:
+    """`$MyInvocation` of the innermost function, block or script."""
+    stage, path = shell.called(), f"{FOLDER}\\change.ps1"
+    typed = path if stage is None else stage.call.name if isinstance(stage.call.name, str) else ""
+    name = ntpath.basename(typed)
+    source = None if stage is None else stage.where.whole.source
+    is_script = source is None or (source.called and not stage.where.body)
+    if source is not None and source.file:
+        path, name = f"{FOLDER}\\{source.file}", source.file if is_script else name
+    paths = [(each, path) for each in ("Path", "Definition", "Source")] if is_script else [("Path", None)]
+    said = (
+        ("MyCommand", Thing("Command", (("Name", name), *paths), name)),
+        ("InvocationName", (stage is not None and stage.call.operator) or typed),
+        ("ExpectingInput", stage is not None and bool(stage.kept)),
+        ("BoundParameters", shell.variable("psboundparameters")),
+        *(() if is_script else (("ScriptName", path), ("PSCommandPath", path), ("PSScriptRoot", FOLDER))),
+    )
+    return Thing("InvocationInfo", said, "")
 
 
 def _not_known(name: str) -> Callable[[Any], Any]:
@@ -75,8 +93,8 @@ AUTOMATIC: dict[str, Callable[[Any], Any]] = {
     "pshome": lambda _: "C:\\Windows\\System32\\WindowsPowerShell\\v1.0",
     **{name.lower(): _not_known(name) for name in ("PSCulture", "PSUICulture", "Profile", "ShellId", "StackTrace")},
     **{name: _not_known(name) for name in ("foreach", "switch")},
-    "myinvocation": lambda _: Thing("InvocationInfo", (("MyCommand", _SCRIPT),), ""),
-    "psboundparameters": lambda _: Table(),
+    "myinvocation": _invocation,
+    "psboundparameters": lambda _: Table(generic=True),
     "pscmdlet": lambda _: Thing(values.CMDLET, (), values.CMDLET),
     "whatifpreference": lambda _: False,
     "erroractionpreference": lambda _: "Continue",

@@ -11,6 +11,7 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+from failsim.scenario import harmless_methods
 from failsim.shells.powershell import dates, members, operators, values
 from failsim.shells.powershell.enumerations import Member
 from failsim.shells.powershell.formatting import number
@@ -411,18 +412,11 @@ _THING: dict[str, Callable[..., Any]] = {
 }
 
 
-ACTS = ("stop", "start", "kill", "delete", "remove", "set", "create", "change", "invoke", "terminate", "put", "run")
-"""How methods begin that do something."""
 MUTATING = frozenset([*_GROWING, "append", "appendline", "appendformat", "set_item"]) - {"toarray"}
 """Methods that change the object that they are called on."""
 OF_LISTS = frozenset([*_ARRAY, *_GROWING, "gettype", "equals", "gethashcode", "item", "get_item"])
 """Methods of a list itself. Any other is called on each element."""
-_READING = """
-    gettype equals compareto gethashcode where item get_item chars getbytes getstring getnetworkcredential translate
-    addmonths addyears tofiletime converttodatetime selectnodes selectsinglenode getelementsbytagname getattribute
-    ismatch match matches readline readtoend readkey hasflag getaddressbytes computehash
-"""
-PURE = frozenset([*_TEXT, *_ARRAY, *_DATE, *_THING, *_TABLE, *_READING.split()]) - MUTATING
+PURE = frozenset([*_TEXT, *_ARRAY, *_DATE, *_THING, *_TABLE, *harmless_methods.ON_ANY_OBJECT]) - MUTATING
 """Methods that only compute."""
 
 _PROPERTIES = re.compile(
@@ -430,7 +424,8 @@ _PROPERTIES = re.compile(
     r"state|status|value|values|key|keys|length|property|properties|caption|description|message|exception|groups"
 )
 _VERBS = re.compile(
-    rf"{'|'.join(ACTS)}|add|rename|move|take|bring|pause|resume|restart|evict|drain|update|enable|disable"
+    "stop|start|kill|delete|remove|set|create|change|invoke|terminate|put|run|add|rename|move|take|bring|pause|resume|"
+    "restart|evict|drain|update|enable|disable"
 )
 
 

@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from failsim.scenario import side_effects
+from failsim.scenario import harmless_methods, side_effects
 from failsim.scenario.cmdlets import ALIASES
 from failsim.scenario.command_text import PROGRAMS
 from failsim.scenario.net_exe import CLUSTER_SERVICE
@@ -22,7 +22,7 @@ from failsim.shells.powershell.inventory import COMMAND, METHOD, STATEMENT, Poin
 from failsim.shells.powershell.paths import key_of
 from failsim.shells.powershell.scanning import Node
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import Unknown, text_of
+from failsim.shells.powershell.values import Kind, Unknown, text_of
 
 Lookup = Callable[[str], Any]
 """Gives the value of a variable, or Unknown."""
@@ -157,7 +157,8 @@ def node_may_change(shell: Shell, node: Node, lookup: Lookup, *, piped: bool) ->
         return not any(part[0] == "block" for part in parts)
     if cmdlet == "ForEach-Object":  # its argument may be a script block in a variable, or the name of a method
         names = [value_of(part, lookup) for part in parts if part[0] != "block"]
-        return any(type(each) is Unknown or text_of(each).lower().startswith(calls.ACTS) for each in names)
+        methods = names[:1] if len(names) == len(parts) else []
+        return any(type(each) is Unknown for each in names) or any(map(calls.may_be_changing_method, methods))
     return command_may_change(shell, text_of(called), _arguments(given, lookup), piped=piped)
 
 
@@ -167,17 +168,8 @@ def method_may_change(node: Node) -> bool:
     called = name[2].lower() if name[0] == "const" and isinstance(name[2], str) else ""
     if called == "foreach":  # its argument may be the name of a method
         return not given or given[0][0] != "block"
-    kind = of[2].lower().removeprefix("system.") if static and of[0] == "type" else ""
-    return not (called in calls.MUTATING or is_harmless_method(kind, called))
-
-
-def is_harmless_method(kind: str, name: str) -> bool:
-    """Whether a method changes nothing that matters. `kind`: the type of a static method. Both are in lower case."""
-    return name in calls.PURE or name in _HARMLESS_METHODS or kind in _HARMLESS_TYPES
-
-
-_HARMLESS_METHODS = ("shouldprocess", "shouldcontinue", "isinrole", "close", "dispose", "flush", "opensubkey")
-_HARMLESS_TYPES = ("array", "convert", "datetime", "guid", "int", "io.path", "math", "regex", "string", "timespan")
+    kind = text_of(Kind(of[2])) if static and of[0] == "type" else ""
+    return not (called in calls.MUTATING or called in calls.PURE or harmless_methods.is_static(kind, called))
 
 
 def assigns_cluster_property(node: Node) -> bool:

@@ -96,7 +96,11 @@ def _set_variables(shell: Shell, stage: Stage) -> None:
         if common.endswith("Variable") and isinstance(variable, str):
             held: Any = Unknown(f"depends on -{common}, which is not followed here")
             known = CMDLETS.get(ALIASES.get(called := text_of(stage.call.name).lower(), called).lower())
-            modelled = shell.run_frame().scope.function(called) if known is None else known.name not in LOOKING
+            modelled = (
+                shell.run_frame().scope.function(called)
+                if known is None
+                else known.name not in (*LOOKING, "Receive-Job")
+            )
             if common == "ErrorVariable" and modelled:
                 before = shell.variable(variable[1:]) if variable.startswith("+") else None
                 held = stage.errors = Growing(before if isinstance(before, list) else ())
@@ -186,6 +190,8 @@ def _take(shell: Shell, stage: Stage, item: Any) -> None:
 def finish(shell: Shell, stage: Stage) -> None:
     """No more objects come."""
     tracking.finish(shell, stage)
+    if stage.full:
+        return
     if stage.does == "function":
         functions.finish(shell, stage)
     elif stage.does == "program" and stage.given["Reads"]:

@@ -10,6 +10,7 @@ import re
 from bisect import bisect
 from collections.abc import Sequence
 from hashlib import sha256
+from itertools import takewhile
 from typing import Any
 
 from failsim.history.account import Location
@@ -88,11 +89,12 @@ class Code:
     `named`: the blocks `begin`, `process` and `end`, where they are written out. The code runs each of them once; a
     pipeline runs `defaults`, which gives parameters their default values, and then the blocks as objects come.
     `bound`: it takes what every cmdlet takes, and nothing that it does not name. `whole`: all of it, as it is written.
+    `attributes`: those before `param`, in lowercase and without white space.
     """
 
     __slots__ = (
-        *("begins", "body", "bound", "default_set", "defaults", "leads_to", "lines", "named", "number", "offsets"),
-        *("parameters", "steps", "whole"),
+        *("attributes", "begins", "body", "bound", "default_set", "defaults", "leads_to", "lines", "named", "number"),
+        *("offsets", "parameters", "steps", "whole"),
     )
 
     def __init__(self, number: int, whole: Doubt, body: int) -> None:
@@ -107,7 +109,7 @@ class Code:
         self.parameters: tuple[Parameter, ...] = ()
         self.named: dict[str, Code] = {}
         self.defaults = self
-        self.default_set = ""
+        self.default_set = self.attributes = ""
         self.bound = False
 
 
@@ -154,6 +156,7 @@ class Compiler:
         code.bound = bool(bound) or any("parameter" in "".join(param[5]).lower() for param in params)
         code.parameters = tuple(Parameter(name, kind, said) for _, _, name, kind, _, said in params)
         code.default_set = _set_name("DefaultParameterSetName", "".join(bound))
+        code.attributes = "".join("".join(bound).lower().split())
         part = Part(self, code)
         if named:
             code.defaults = self.code([], number)
@@ -310,6 +313,8 @@ class Part:
         if starts:
             self.value(elements[0])
         commands = elements[1:] if starts else elements
+        streaming = takewhile(lambda command: not _buffers(command), commands)
+        self._enumerates(at, elements[0], list(streaming))
         for command in commands:
             self._call(command)
         points = sum(self.inventory.point(COMMAND, command[1]) for command in commands)
@@ -383,6 +388,9 @@ class Part:
         match target:
             case ("var", _, name):
                 self.step(at, "set", name, None)
+            case ("cast", _, kind, ("var", _, name) | ("cast", _, _, ("var", _, name)) as inner) if kind[0] == "[":
+                self.step(at, "attribute", name, kind)
+                self._store(at, inner)
             case ("cast", _, kind, ("var", _, name)):
                 self.step(at, "set", name, kind)
             case ("cast", _, _, inner):
@@ -462,12 +470,16 @@ class Part:
         self.here(end)
         self.step(at, "leave loop")
 
+    def _enumerates(self, at: int, over: Node, body: list[Node]) -> None:
+        """Check that the body of a loop or pipeline does not change the collection that it goes over."""
+        source = over[2] if over[0] in ("member", "call") and str(over[3][-1]).lower() in _ENUMERATES else over
+        if source[0] == "var":
+            self.step(at, "enumerate", source[2], source is not over, self.doubt(*body))
+
     def _foreach(self, at: int, label: str | None, name: str, over: Node, body: list[Node]) -> None:
         again, end, after = self.later(), self.later(), self.later()
         self._result(over)
-        source = over[2] if over[0] in ("member", "call") and str(over[3][-1]).lower() in _ENUMERATES else over
-        if source[0] == "var":
-            self.step(at, "enumerate", source[2], self.doubt(*body))
+        self._enumerates(at, over, body)
         self.step(at, "iterate", False, after, self.doubt(*body))
         self.step(at, "open", "loop", end, (label, again, self.doubt(*body)))
         self.here(again)
@@ -629,7 +641,7 @@ class Part:
                 self._begin(parts[0][0])
                 self.value(parts[0][0])
             case "sub" | "many":
-                self.step(at, "collect")
+                self.step(at, "collect", kind == "many")
                 self.statements(parts[0])
                 self.step(at, "collected", kind == "many")
             case "table":
@@ -674,7 +686,8 @@ class Part:
             self.step(at, "cast", "ordered")
             return
         self.value(what)
-        self.step(at, "cast", name)
+        if name[0] != "[":  # an attribute matters only in an assignment
+            self.step(at, "cast", name)
 
     def _change(self, at: int, target: Node, by: int, after: bool) -> None:
         """`$x++`, `--$x`."""
@@ -710,6 +723,11 @@ def _settled(part: Any) -> Any:
     if isinstance(part, tuple) and len(part) == 3 and isinstance(part[1], list):
         return part[0], part[1][0], part[2]
     return part
+
+
+def _buffers(command: Node) -> bool:
+    """Whether a command takes all its input before it writes any."""
+    return command[3][0] == "const" and command[3][2].lower() in ("sort", "sort-object", "group", "group-object")
 
 
 _ENUMERATES = ("keys", "values", "getenumerator")

@@ -9,15 +9,16 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.machine import Clock
-from failsim.shells.powershell import clusters, members, methods, operators, process, statics, values
+from failsim.shells.powershell import clusters, members, methods, operators, process, statics, validating, values
 from failsim.shells.powershell.automatic import is_the_shells
-from failsim.shells.powershell.compiling import Code
+from failsim.shells.powershell.compiling import Code, Parameter
 from failsim.shells.powershell.frames import Run, Then
-from failsim.shells.powershell.inventory import METHOD
+from failsim.shells.powershell.inventory import METHOD, plain_name
 from failsim.shells.powershell.operators import TooMuch
-from failsim.shells.powershell.parameters import converted
+from failsim.shells.powershell.parameters import converted, fitting
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
+    INPUT,
     NOTHING,
     Array,
     Assumed,
@@ -28,6 +29,7 @@ from failsim.shells.powershell.values import (
     Trouble,
     Unclear,
     Unknown,
+    plain,
 )
 from failsim.shells.reasons import prefixed
 
@@ -44,14 +46,12 @@ def _copy(_: Shell, frame: Run) -> None:
     frame.values.append(frame.values[-1])
 
 
-def plain(value: Any) -> Any:
-    return None if value is NOTHING else value
-
-
 def _get(shell: Shell, frame: Run, name: str) -> None:
     value, low = shell.variable(name, frame.scope), name.lower()
     if value is None and shell.strict and frame.scope.holder(low) is None and not is_the_shells(low):
         raise Trouble("VariableIsUndefined", f"The variable '${name}' cannot be retrieved because it has not been set.")
+    if low == "input" and type(value) is Array and value.of == INPUT and (holder := frame.scope.holder(low)):
+        value, holder.variables[low] = Array(value), Unknown("depends on $input, which can be read only once")
     frame.values.append(value)
 
 
@@ -70,12 +70,28 @@ def _reference(_: Shell, frame: Run, name: str) -> None:
 
 
 def _set(shell: Shell, frame: Run, name: str, kind: str | None) -> None:
-    frame.values[-1] = shell.assign(name, frame.values[-1], kind)
+    scope = frame.scope.root if name.lower().startswith(("script:", "global:")) else frame.scope
+    attributes = scope.variables.get(f"*validate {plain_name(name)}")
+    if attributes is None:
+        frame.values[-1] = shell.assign(name, frame.values[-1], kind)
+        return
+    declared = Parameter(plain_name(name), kind or scope.kinds.get(plain_name(name), ""), attributes)
+    shell.frames.append(Then("assign", [frame, name, kind]))
+    validating.validate(shell, declared, fitting(declared, frame.values[-1]), shell.line())
+
+
+def _attribute(_: Shell, frame: Run, name: str, attribute: str) -> None:
+    """`[ValidateRange(1, 9)]$name = ...` holds for later assignments too."""
+    frame.scope.variables[f"*validate {plain_name(name)}"] = (attribute,)
 
 
 def _set_member(shell: Shell, frame: Run) -> None:
-    name, of = values.text_of(frame.values.pop()), frame.values.pop()
+    key, of = frame.values.pop(), frame.values.pop()
     value = plain(frame.values[-1])
+    if isinstance(of, Table) and isinstance(key, int | Unknown):
+        of.put(key, value)
+        return
+    name = values.text_of(key)
     members.put(of, name, value)
     if clusters.sets(of, name):
         clusters.set_property(
@@ -87,7 +103,7 @@ def _set_member(shell: Shell, frame: Run) -> None:
 
 def _set_index(_: Shell, frame: Run) -> None:
     index, of = frame.values.pop(), frame.values.pop()
-    members.put_at(of, index, plain(frame.values[-1]))
+    members.put_at(plain(of), plain(index), frame.values[-1] if isinstance(of, Table) else plain(frame.values[-1]))
 
 
 def _take_apart(_: Shell, frame: Run, number: int, last: bool) -> None:
@@ -124,7 +140,7 @@ def _table(_: Shell, frame: Run, count: int) -> None:
             raise Trouble(
                 "DuplicateKeyInHashLiteral", f"Duplicate keys '{values.text_of(key)}' are not allowed in hash literals."
             )
-        table.put(key, plain(value))
+        table.put(key, value)
     frame.values.append(table)
 
 
@@ -217,7 +233,8 @@ def _unless_null(shell: Shell, frame: Run, to: int) -> None:
 
 
 def _member(shell: Shell, frame: Run, static: bool) -> None:
-    name, of = values.text_of(frame.values.pop()), plain(frame.values.pop())
+    key, of = frame.values.pop(), plain(frame.values.pop())
+    name = values.text_of(key)
     if static == isinstance(of, Kind) and statics.needs_time(of, name):
         frame.values.append(None)
         shell.frames.append(Then("now", [statics.needs_time(of, name), of], Clock()))
@@ -226,7 +243,7 @@ def _member(shell: Shell, frame: Run, static: bool) -> None:
         frame.values.append(process.get(shell, of, name) if process.knows(of) else statics.static(of, name))
         return
     if not clusters.ask_for(shell, frame, of, name):
-        value = members.get(of, name)
+        value = members.held(of, key)
         lacks = value is None and isinstance(of, Thing | Table) and not of.has(name)
         counted = name.lower() == "count" and (
             isinstance(of, str | int) or (isinstance(of, Thing) and not of.has(name))
@@ -239,11 +256,11 @@ def _member(shell: Shell, frame: Run, static: bool) -> None:
 def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> None:
     given = [plain(each) for each in frame.values[len(frame.values) - count :]]
     del frame.values[len(frame.values) - count :]
-    name, of = values.text_of(frame.values.pop()), plain(frame.values.pop())
+    name, of = frame.values.pop(), plain(frame.values.pop())
     depth, source = len(frame.values), frame.code.whole.source
     evidence, point = shell.evidence_of(source), source.inventory.point(METHOD, frame.code.offsets[frame.at - 1])
     try:
-        methods.method(shell, frame, of, name, given, static, text)
+        methods.method(shell, frame, of, values.text_of(name), given, static, text)
     except Unclear as unclear:
         frame.values[depth:] = [unclear.value]
         evidence.hand_over(point)
@@ -268,7 +285,7 @@ STEPS: dict[str, Callable[..., None]] = {
     "set index": _set_index, "take apart": _take_apart, "text": _text, "array": _array, "table": _table,
     "unary": _unary, "binary": _binary, "cast": _cast, "truth": _truth, "short": _short, "both": _both,
     "choose": _choose, "unless null": _unless_null, "block": _block, "member": _member, "method": _method,
-    "index": _index, "get own": _get_own, "reference": _reference,
+    "index": _index, "get own": _get_own, "reference": _reference, "attribute": _attribute,
 }  # fmt: skip
 """What each of them does."""
 
@@ -283,7 +300,7 @@ def compute(shell: Shell, frame: Run, step: tuple[Any, ...]) -> None:
     depth = len(frame.values) - count
     given = frame.values[depth:]
     unknown = next((value for value in given if type(value) is Unknown), None)
-    if unknown is None:
+    if unknown is None or (name == "cast" and more[0].lower() == "void"):
         assumed = next((value for value in given if type(value) is Assumed), None)
         try:
             STEPS[name](shell, frame, *more)

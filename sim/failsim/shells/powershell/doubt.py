@@ -117,6 +117,10 @@ class Survey:
             case "return" | "exit" | "throw":
                 self._each(parts, hands=hands and kind == "return")
                 self.jumps.setdefault("function" if kind == "return" else "script", self._place(node))
+            case "cast" if parts[0].lower() == "void":
+                self._walk(parts[1])
+            case "cast" if parts[0].lower() == "ref":
+                self._target(parts[1])
             case "call":
                 self._call(node)
                 self.hands = self.hands or hands
@@ -360,7 +364,7 @@ def depends(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
             _leave_out(shell, shell.run_frame(), unknown, process.code.whole, stage.out, process.code)
             return
         name = text_of_any(process)
-        if type(name) is Unknown or name.lower().startswith(calls.ACTS):
+        if type(name) is Unknown or calls.may_be_changing_method(name):
             shell.pass_over(stage.call.line, stage.call.text, why)
     elif _may_change(shell, stage, item, blocks):
         shell.pass_over(stage.call.line, stage.call.text, why)
@@ -388,7 +392,7 @@ def method(shell: Shell, unknown: Unknown, name: str, given: Sequence[Any], text
     blocks = [value for value in given if isinstance(value, Block)]
     for block in blocks:
         _leave_out(shell, shell.run_frame(), unknown, block.code.whole, None, block.code)
-    if not (blocks and name.lower() == "foreach") and not changes.is_harmless_method("", name.lower()):
+    if not (blocks and name.lower() == "foreach") and name.lower() not in calls.PURE:
         shell.pass_over(shell.line(), text, prefixed("what it does", unknown.why))
     return unknown
 

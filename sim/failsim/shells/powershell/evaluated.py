@@ -35,12 +35,11 @@ CMDLETS = (
     ),
     cmdlet(
         "Import-Module",
-        "Name FullyQualifiedName Prefix Function Cmdlet Variable Alias MinimumVersion MaximumVersion RequiredVersion "
-        "ArgumentList PSSession CimSession Scope Assembly ModuleInfo",
-        "Force Global PassThru AsCustomObject DisableNameChecking NoClobber SkipEditionCheck UseWindowsPowerShell",
+        "Name MinimumVersion MaximumVersion RequiredVersion Scope",
+        "Force Global DisableNameChecking SkipEditionCheck UseWindowsPowerShell",
         "Name",
     ),
-    cmdlet("Measure-Command", "Expression InputObject", "", "Expression"),
+    cmdlet("Measure-Command", "Expression", "", "Expression"),
 )
 
 

@@ -148,8 +148,9 @@ class Expressions(Scanner):
                 return "number", begin, ("negative", value[2]), self.text[begin : self.at]
             return "unary", begin, sign, value
         if char == "[" and self.attribute():
+            attribute = self.text[begin : self.at]
             self.breaks()
-            return self.unary()
+            return ("cast", begin, attribute, self.unary()) if "validate" in attribute.lower() else self.unary()
         if char == "[":
             name = self.type_name()
             if self.sees("::") or self.sees("."):

@@ -31,7 +31,9 @@ class Scope:
     def holder(self, name: str) -> Scope | None:
         """The nearest scope that has the variable."""
         scope: Scope | None = self
-        while scope is not None and name not in scope.variables:
+        while scope is not None:
+            if name in scope.variables and (scope is self or f"*private {name}" not in scope.variables):
+                break
             scope = scope.outer
         return scope
 

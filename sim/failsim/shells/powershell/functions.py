@@ -5,17 +5,20 @@ Sources:  about_Functions, about_Functions_Advanced_Parameters, about_Scopes; re
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from failsim.shells.powershell import parameter_sets
 from failsim.shells.powershell.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, defaults
 from failsim.shells.powershell.compiling import Code, Parameter
-from failsim.shells.powershell.frames import Scope, Stage
-from failsim.shells.powershell.parameters import Typed, bind_parameters, fitting, refused
+from failsim.shells.powershell.enumerations import KNOWN
+from failsim.shells.powershell.frames import Invocation, Scope, Stage
+from failsim.shells.powershell.parameters import Extra, Typed, bind_parameters, fitting, refused
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.validating import validate
 from failsim.shells.powershell.values import (
     CMDLET,
+    INPUT,
     NOTHING,
     Array,
     Dashed,
@@ -23,6 +26,7 @@ from failsim.shells.powershell.values import (
     Table,
     Thing,
     Trouble,
+    text_of,
     truth,
 )
 
@@ -33,6 +37,8 @@ def begin(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
     outer = shell.run_frame().scope
     same = stage.call.operator == "."
     scope = stage.scope = outer if same else Scope(outer)
+    if shell.strict > 1 and _is_called_like_a_method(stage.call):
+        raise refused("Set-StrictMode refuses a function call with parentheses and commas")
     bound: list[Parameter] = []
     if not same or code.parameters:
         bound, missing = bind(shell, stage, code, scope, piped=piped)
@@ -56,6 +62,11 @@ def begin(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
         validate(shell, parameter, scope.variables[parameter.name.lower()], stage.call.line)
 
 
+def _is_called_like_a_method(call: Invocation) -> bool:
+    one_list = len(call.arguments) == 1 and isinstance(call.arguments[0][2], list)
+    return one_list and call.text.startswith(f"{call.name}(") and "," in call.text
+
+
 def bind(
     shell: Shell, stage: Stage, code: Code, scope: Scope, *, piped: bool
 ) -> tuple[list[Parameter], list[Parameter]]:
@@ -65,11 +76,14 @@ def bind(
     """
     loose, named = _given_to(shell, stage, code)
     bound = bind_parameters(scope, code, loose, named)
-    scope.variables |= {_PREFERENCES[name]: value for name, value in _common(named) if name in _PREFERENCES}
+    scope.variables |= {_PREFERENCES[name]: _by_name(value) for name, value in _common(named) if name in _PREFERENCES}
     if truth(named.get("Verbose")):
         scope.variables["verbosepreference"] = "Continue"
-    scope.variables["psboundparameters"] = Table((each.name, scope.variables[each.name.lower()]) for each in bound)
-    scope.variables["psboundparameters"].items |= Table(_common(named)).items
+    own = {each.name.lower(): (each.name, scope.variables[each.name.lower()]) for each in bound}
+    in_order = [
+        own.get(name, (name, named.get(name))) for name in {**named, **own} if name in own or not name.islower()
+    ]
+    scope.variables["psboundparameters"] = Table(in_order, generic=True)
     given = [each.name.lower() for each in bound]
     filled = [each.name.lower() for each in code.parameters if piped and (each.piped or each.piped_by_name)]
     selected = parameter_sets.selected_set(code, given, filled)
@@ -86,6 +100,16 @@ _PREFERENCES = {
     "WarningAction": "warningpreference",
 }
 """The variables that common parameters set within a function."""
+
+
+def _by_name(action: Any) -> Any:
+    """The name of an action preference that is given by its number or abbreviated."""
+    if type(action) not in (str, int):
+        return action
+    names, given = KNOWN["System.Management.Automation.ActionPreference"], text_of(action).lower()
+    return next(
+        (name for name, number in names.items() if name.lower().startswith(given) or given == str(number)), action
+    )
 
 
 def _common(named: dict[str, Any]) -> list[tuple[str, Any]]:
@@ -106,6 +130,8 @@ def _given_to(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[st
         parameter = _parameter_of(code, name)
         if parameter is None:
             common = (COMMON | COMMON_SWITCHES).get(name.lower())
+            if common in ("WhatIf", "Confirm") and not re.search(r"supportsshouldprocess(?!=\$false)", code.attributes):
+                common = None
             if code.bound and common is not None:
                 if kind == "parameter":
                     value = rest.pop(0)[2] if name.lower() in COMMON and rest else True
@@ -114,7 +140,9 @@ def _given_to(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[st
             if code.bound:
                 text = f"A parameter cannot be found that matches parameter name '{name}'."
                 raise Trouble("NamedParameterNotFound", text, BINDING)
-            loose += [Dashed(f"-{name}")] if kind == "parameter" else [Dashed(f"-{name}:"), value]
+            extra = [Dashed(f"-{name}")] if kind == "parameter" else [Dashed(f"-{name}:"), value]
+            extra += [rest.pop(0)[2]] if kind == "parameter" and rest and rest[0][0] == "value" else []
+            loose += map(Extra, extra)
             continue
         switch = parameter.kind.lower() in ("switch", "switchparameter")
         if kind == "parameter" and switch:
@@ -155,7 +183,11 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
                 stage.given.setdefault(parameter.name.lower(), scope.variables.get(parameter.name.lower()))
                 scope.variables[parameter.name.lower()] = fitting(parameter, item if name is None else item.get(name))
                 bound.append(parameter)
+        if isinstance(table := scope.variables.get("psboundparameters"), Table):
+            for parameter in bound:
+                table.put(parameter.name, scope.variables[parameter.name.lower()])
     if "process" in code.named:
+        scope.variables["input"] = Array(() if item is NOTHING else [item], INPUT)
         shell.call(code.named["process"], scope, stage.out)
     elif item is NOTHING:
         if not code.named:
@@ -172,7 +204,7 @@ def finish(shell: Shell, stage: Stage) -> None:
     assert code is not None
     assert scope is not None
     if stage.kept and "process" not in code.named:
-        scope.variables["input"] = Array(stage.kept[0])
+        scope.variables["input"] = Array(stage.kept[0], INPUT)
     if "end" in code.named:
         shell.call(code.named["end"], scope, stage.out)
     elif stage.kept and not code.named:

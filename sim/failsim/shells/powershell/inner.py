@@ -9,7 +9,6 @@ from typing import Any
 
 from failsim.scenario.command import OnNode
 from failsim.shells.batch import marks
-from failsim.shells.batch.programs import run_program
 from failsim.shells.batch.running import Batch
 from failsim.shells.batch.state import Unsure
 from failsim.shells.machine import End, Enter, PassOver, Say, nested
@@ -31,8 +30,7 @@ def start(shell: Shell, stage: Stage, text: str) -> None:
     if stage.kept:
         read = (machine.unknown(item.why) if type(item) is Unknown else text_of(item) for item in stage.kept)
         machine.read = "".join(f"{item}\n" for item in read)
-    first = run_program(machine, text, line)
-    machine.waiting = machine.waiting if first is None else (first, *machine.waiting)
+    machine.program(text, line)
     shell.frames.append(Then("inner", [stage, machine, False]))
 
 

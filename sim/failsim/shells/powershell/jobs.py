@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.machine import Enter
-from failsim.shells.powershell.binding import cmdlet
+from failsim.shells.powershell.binding import arguments, cmdlet
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Array, Thing, Unknown, each, text_of
@@ -55,13 +55,22 @@ def _of_job(shell: Shell, stage: Stage, item: Any) -> None:
     for job in meant:
         job.put("*awaited", bool(waits or job.get("*awaited")))
         found += job.get("*output") if stage.does == "Receive-Job" else [job]
+        if stage.does == "Receive-Job" and not stage.given.get("Keep"):
+            job.get("*output").clear()
+        job.put("*listed", not stage.given.get("AutoRemoveJob"))
     known = meant and "State" not in stage.given
     shell.write(found if known else [Unknown("depends on a job that is not known here")], stage.out)
 
 
+def _remove(shell: Shell, stage: Stage, item: Any) -> None:
+    given = [one for _, _, value, _ in arguments(shell, stage.call) for one in each(value) if one is not None]
+    for job in _meant(shell, stage, Array(given) if item is NOTHING else item):
+        job.put("*listed", False)
+
+
 CMDLETS = (
-    cmdlet("Get-Job", "Id Name State Newest HasMoreData", "IncludeChildJob", "Id"),
+    cmdlet("Get-Job", "Id Name State", "", "Id"),
     cmdlet("Receive-Job", "Job Id Name", "Keep Wait AutoRemoveJob", "Job", "Job"),
     cmdlet("Wait-Job", "Job Id Name Timeout State", "Any Force", "Job", "Job"),
 )
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {one.name: _of_job for one in CMDLETS}
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {one.name: _of_job for one in CMDLETS} | {"Remove-Job": _remove}

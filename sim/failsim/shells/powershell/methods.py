@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from failsim.scenario import harmless_methods
 from failsim.shells.machine import Clock, Pause
 from failsim.shells.powershell import calls, dotnet, files, members, opaque, process, programs, statics
 from failsim.shells.powershell.frames import Run, Then
@@ -48,7 +49,7 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
     if kind and low == "new" and (made := opaque.made(kind, given)) is not None:
         frame.values.append(made)
         return
-    if unknown is not None and opaque.is_harmless_static(kind, low):
+    if unknown is not None and harmless_methods.is_static(kind, low):
         found = opaque.result(kind, name, given)
         frame.values.append(found if found is NOTHING else Unknown(unknown.why))
         return

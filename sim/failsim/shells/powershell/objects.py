@@ -11,7 +11,7 @@ from typing import Any
 
 from failsim.shells.powershell import calls, members, operators, values
 from failsim.shells.powershell.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, cmdlet
-from failsim.shells.powershell.frames import Stage, Then
+from failsim.shells.powershell.frames import Pipe, Run, Stage, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
     CUSTOM,
@@ -185,8 +185,22 @@ def _select(shell: Shell, stage: Stage, item: Any) -> None:
     first = convert("int", given["First"]) if "First" in given else None
     if first is not None and seen - skip >= first - 1 and not given.get("Wait"):
         stage.full = True
+        shell.frames.append(Then("stop upstream", [stage]))
     if first is None or seen - skip < first:
         _selected(shell, stage, [item])
+
+
+def _stop_upstream_then(shell: Shell, stage: Stage) -> None:
+    """`Select-Object -First` has enough: the commands before it end at once, without their `end` blocks."""
+    at = next((at for at, frame in enumerate(shell.frames) if type(frame) is Pipe and stage in frame.stages), None)
+    if at is None:
+        return
+    stages = shell.frames[at].stages
+    for before in stages[: stages.index(stage)]:
+        before.full = True
+    running = next((frame for frame in shell.frames[at:] if type(frame) is Run), None)
+    if running is not None:
+        shell.leave(("stop", running))
 
 
 def _end_select(shell: Shell, stage: Stage) -> None:
@@ -356,4 +370,9 @@ FINISH: dict[str, Callable[[Shell, Stage], None]] = {
     "Select-Object": _end_select,
     "Measure-Object": _end_measure,
 }
-THEN: dict[str, Callable[..., None]] = {"where": _where_then, "property": _property_then, "unique": _unique_then}
+THEN: dict[str, Callable[..., None]] = {
+    "where": _where_then,
+    "property": _property_then,
+    "unique": _unique_then,
+    "stop upstream": _stop_upstream_then,
+}

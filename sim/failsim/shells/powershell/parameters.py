@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from failsim.shells.powershell.compiling import Code, Parameter
 from failsim.shells.powershell.frames import Scope
 from failsim.shells.powershell.parameter_sets import belongs, possible_sets
-from failsim.shells.powershell.values import NOTHING, Array, Switch, Trouble, convert, text_of
+from failsim.shells.powershell.values import NOTHING, Array, Reference, Switch, Trouble, Unknown, convert, text_of
 
 
 class Typed(NamedTuple):
@@ -18,6 +18,12 @@ class Typed(NamedTuple):
 
     value: Any
     text: str
+
+
+class Extra(NamedTuple):
+    """An unknown `-Name`, or the value after it: it goes to `$args`, and to no positional parameter."""
+
+    value: Any
 
 
 def converted(kind: str, value: Any) -> Any:
@@ -33,7 +39,7 @@ def refused(why: str) -> Trouble:
 def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str, Any]) -> list[Parameter]:
     """Give a function's parameters their values; answers with those that were given one. Raises Trouble."""
     bound = []
-    placed = any(each.position is not None for each in code.parameters)
+    placed = any(each.position is not None for each in code.parameters) or "positionalbinding=$false" in code.attributes
     given = set(named)
 
     def _is_other(parameter: Parameter) -> bool:
@@ -43,10 +49,11 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str,
     for parameter in sorted(code.parameters, key=lambda each: (each.position is None, each.position, _is_other(each))):
         name = parameter.name.lower()
         switch = parameter.kind.lower() in ("switch", "switchparameter", "system.management.automation.switchparameter")
-        positional = loose and not switch and not (placed and parameter.position is None)
+        free = [at for at, each in enumerate(loose) if type(each) is not Extra]
+        positional = free and not switch and not (placed and parameter.position is None)
         if name in named or (positional and possible_sets(code, {*given, name})):
             given.add(name)
-            value = named[name] if name in named else loose.pop(0)
+            value = named[name] if name in named else loose.pop(free[0])
             kind = parameter.kind.lower().removeprefix("system.")
             if isinstance(value, Typed):
                 value = value.text if kind == "string" else value.value
@@ -62,7 +69,9 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str,
             scope.kinds[name] = parameter.kind
         if not parameter.kind:
             scope.kinds.pop(name, None)
-    loose = [each.value if isinstance(each, Typed) else each for each in loose]
+        if checks := tuple(each for each in parameter.attributes if "validate" in each.partition("(")[0].lower()):
+            scope.variables[f"*validate {name}"] = checks
+    loose = [each.value if isinstance(each, Typed | Extra) else each for each in loose]
     if loose and code.bound:
         text = f"A positional parameter cannot be found that accepts argument '{text_of(loose[0])}'."
         raise Trouble("PositionalParameterNotFound", text, "System.Management.Automation.ParameterBindingException")
@@ -73,6 +82,10 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str,
 def fitting(parameter: Parameter, value: Any) -> Any:
     """The value in the type of a parameter. Raises Trouble."""
     if not parameter.kind:
+        return None if value is NOTHING else value
+    if parameter.kind.lower() == "ref" and not isinstance(value, Reference | Unknown | None):
+        raise refused(f"-{parameter.name} takes a reference, such as ([ref]$name)")
+    if parameter.kind.lower() == "pscustomobject":  # unlike a cast, a parameter converts no hashtable
         return None if value is NOTHING else value
     try:
         return converted(parameter.kind, value)

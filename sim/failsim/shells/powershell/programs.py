@@ -26,13 +26,12 @@ from failsim.scenario.command import (
 )
 from failsim.scenario.command_text import PROGRAMS, program, tool_of
 from failsim.scenario.words import CommandError, Word, split
-from failsim.shells import harmless
 from failsim.shells.machine import Enter, PassOver
 from failsim.shells.powershell import files, jobs, showing
-from failsim.shells.powershell.binding import arguments, cmdlet
+from failsim.shells.powershell.binding import arguments, bind, cmdlet
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import NOTHING, Thing, Unknown, each, text_of
+from failsim.shells.powershell.values import NOTHING, Thing, Unclear, Unknown, convert, each, text_of
 from failsim.shells.reasons import Reason, prefixed
 
 _CMDLET = re.compile(r"(?:\w+\\)?[A-Za-z]+-\w+")
@@ -98,7 +97,7 @@ def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
         try:
             command = program(line, words, names, files.readers(shell), answered=answers(shell, stage))
         except CommandError as error:
-            if not harmless.asks_for_more(" ".join((tool, *given[1:])), error.problem):
+            if not side_effects.is_query(tool, given[1:]):
                 shell.status = 1
                 shell.fault()
                 pass_over(shell, line, f"it is not understood: {error.problem}", stage.call.line)
@@ -142,7 +141,7 @@ def alters(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool:
         command = program(" ".join(texts), parts, shell.surroundings.names, files.readers(shell), answered=False)
     except CommandError:
         return True
-    return not harmless.only_reads(command)
+    return not side_effects.only_reads(command)
 
 
 def _start(shell: Shell, stage: Stage, _: Any) -> None:
@@ -151,6 +150,8 @@ def _start(shell: Shell, stage: Stage, _: Any) -> None:
     texts = [text_of(word) for word in each(given["ArgumentList"])] if given.get("ArgumentList") is not None else []
     words = [text_of(given.get("FilePath")), *(word.text for text in texts for word in split(text))]
     shell.frames.append(Then("status", [shell.status]))
+    for name in sorted(given.keys() & {"RedirectStandardOutput", "RedirectStandardError"}):
+        files.keep(shell, given[name])
     if given.get("PassThru"):
         shell.frames.append(Then("started", [stage]))
     if not given.get("Wait"):
@@ -189,7 +190,7 @@ CMDLETS = (
     cmdlet(
         "Start-Process",
         "FilePath ArgumentList Credential Verb WindowStyle WorkingDirectory RedirectStandardOutput "
-        "RedirectStandardError RedirectStandardInput",
+        "RedirectStandardError",
         "Wait PassThru NoNewWindow LoadUserProfile",
         "FilePath ArgumentList",
     ),
@@ -250,15 +251,22 @@ def pass_over(shell: Shell, text: str, why: str, line: int | None = None) -> Non
     shell.frames.append(Then("nothing", [], PassOver(shell.line() if line is None else line, text, why)))
 
 
-def content(shell: Shell, stage: Stage, _: Any) -> None:
+_GET_CONTENT = cmdlet("Get-Content", "Path LiteralPath Encoding TotalCount|First|Head Tail|Last", "Raw Force", "Path")
+
+
+def content(shell: Shell, stage: Stage, item: Any) -> None:
     """`Get-Content servers.txt`, of a file beside the script."""
-    given = list(arguments(shell, stage.call))
-    whole = any(kind == "parameter" and name.lower() == "raw" for kind, name, _, _ in given)
-    named = [text_of(value) for kind, _, value, _ in given if kind in ("value", "named")]
-    for name in named[:1]:
-        text = files.read(shell, stage, name)
-        if text is not None:
-            shell.write([text] if whole or type(text) is Unknown else text.splitlines(), stage.out)
+    given = bind(shell, stage.call, _GET_CONTENT)
+    if "*" in given:
+        raise Unclear(given["*"])
+    for name in each(given.get("Path", given.get("LiteralPath", None if item is NOTHING else item))):
+        text = files.read(shell, stage, text_of(name))
+        lines = [] if text is None else [text] if given.get("Raw") or type(text) is Unknown else text.splitlines()
+        if "Tail" in given:
+            lines = lines[max(0, len(lines) - convert("int", given["Tail"])) :]
+        stage.kept += lines[: convert("int", given["TotalCount"])] if "TotalCount" in given else lines
+    lines, stage.kept = stage.kept, []
+    shell.write(lines, stage.out)
 
 
 def _inner_then(shell: Shell, *given: Any) -> None:

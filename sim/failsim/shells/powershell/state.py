@@ -11,6 +11,7 @@ Sources:  about_Try_Catch_Finally, about_Throw, about_Break, about_Preference_Va
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import takewhile
 from typing import Any
 
 from failsim.history.account import Location
@@ -32,7 +33,8 @@ DEEPEST = 300
 
 Signal = tuple[Any, ...]
 """What jumps out: `error` with its record and whether it ends the script, `break` and `continue` with a label,
-`return`, `exit` with a status. Once it is on its way, its `Cause` comes last."""
+`return`, `exit` with a status, `stop` with the last frame that `Select-Object -First` ends.
+Once it is on its way, its `Cause` comes last."""
 
 
 class Over(Exception):  # noqa: N818 - no error
@@ -195,6 +197,14 @@ class Shell:
         """The commands of all pipelines that run, the outermost first."""
         return (stage for frame in self.frames if type(frame) is Pipe for stage in frame.stages)
 
+    def called(self) -> Stage | None:
+        """The innermost call of a function, block or script in whose scope the current code runs."""
+        stages = [stage for stage in self._stages() if stage.scope is not None]
+        scope: Scope | None = self.run_frame().scope
+        while scope is not None and not any(stage.scope is scope for stage in stages):
+            scope = scope.outer
+        return next((stage for stage in reversed(stages) if stage.scope is scope), None)
+
     def line(self) -> int:
         """The line that runs now."""
         frame = next((frame for frame in reversed(self.frames) if type(frame) is Run), None)
@@ -351,8 +361,9 @@ class Shell:
                     if kind == "error":
                         self.complain_remote(signal[1], frame.open.pop()[4])
                     return
-                if kind == "return":
+                if kind == "return" or (kind == "stop" and frame is signal[1]):
                     self.frames.pop()
+                    self.write(_passed_on(frame.outs[1:]), frame.outs[0])
                     return
                 if kind == "exit" and self._ends_here(frame):
                     self.frames.pop()
@@ -377,6 +388,8 @@ class Shell:
         kind, where = signal[0], self.location()
         if kind == "error":
             return Cause(stopped(f"an error on {where} comes first: {values.text_of(signal[1])}"), known=False)
+        if kind == "stop":
+            return Cause("Select-Object -First stops the command before it", known=False)
         if kind == "exit" and signal[1]:
             return Cause(stopped(f"{where} ends the script with exit code {signal[1]}"), known=False)
         error = self.variable("_")
@@ -400,7 +413,9 @@ class Shell:
             what, target, depth, outs, more = frame.open[-1]
             if kind in ("break", "continue") and _is_loop(frame.open[-1], signal[1]):
                 self._pass(frame, target, signal[-1])
+                collected = _passed_on(frame.outs[outs:])
                 self._go_to(frame, target if kind == "break" else more[1], depth, outs)
+                self.write(collected, frame.outs[-1])
                 return True
             if what == "remote":
                 return False
@@ -421,7 +436,8 @@ class Shell:
 
     def _goes_on(self, signal: Signal) -> bool:
         """Whether the next statement runs after this error: no `try` waits for it, and it does not end the script."""
-        if signal[2] or self.preference() in ("stop", "1"):
+        silenced = len(signal) > 4 and self.preference() in ("silentlycontinue", "ignore", "0")  # also for `throw`
+        if (signal[2] and not silenced) or self.preference() in ("stop", "1"):
             return False
         for frame in reversed(self.frames):
             if type(frame) is Run:
@@ -503,6 +519,8 @@ class Shell:
             raise Trouble(
                 "VariableNotWritable", f"Cannot overwrite variable {plain} because it is read-only or constant."
             )
+        if colon and space == "private":
+            scope.variables[f"*private {plain}"] = True
         if kind is not None:
             scope.kinds[plain] = kind
         if plain in scope.kinds and value is not NOTHING:
@@ -556,6 +574,11 @@ class Shell:
     def say(self, text: str, output: str, status: int = 0) -> None:
         """Something that whoever reads the run should see."""
         self.frames.append(Then("nothing", [], Say(text, output, f"line {self.line()}", status)))
+
+
+def _passed_on(outs: list[Any]) -> list[Any]:
+    """What a jump out of an assignment passes on of the output collected so far. `@( )` drops it (recorded)."""
+    return [item for out in takewhile(lambda out: type(out) is not Array, outs) for item in out]
 
 
 def _is_loop(opened: tuple[Any, ...], label: str | None) -> bool:

@@ -11,6 +11,7 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+from failsim.scenario import harmless_methods
 from failsim.shells.powershell import calls, enumerations, members, opaque, operators, values
 from failsim.shells.powershell.formatting import formatted
 from failsim.shells.powershell.values import (
@@ -89,7 +90,7 @@ def static_call(of: Kind, name: str, given: list[Any]) -> Any:
     """`[of]::name(...)`, of a method that asks nobody. Raises Trouble."""
     full, low = text_of(of).lower(), name.lower()
     found = _STATIC.get((full.removeprefix("system.").removeprefix("text.regularexpressions."), low))
-    harmless = opaque.is_harmless_static(full, low)
+    harmless = harmless_methods.is_static(full, low)
     if found is not None:
         try:
             return calls.applied(found, name, given)

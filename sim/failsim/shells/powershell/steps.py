@@ -11,13 +11,13 @@ from typing import Any
 from failsim.shells.machine import PassOver
 from failsim.shells.powershell import computing, members, operators, values
 from failsim.shells.powershell.compiling import Code, Doubt, Parameter
-from failsim.shells.powershell.computing import decided, plain
+from failsim.shells.powershell.computing import decided
 from failsim.shells.powershell.doubt import Survey, leave_out, only_makes
 from failsim.shells.powershell.frames import Invocation, Pipe, Run, Scope, Stage, Then
 from failsim.shells.powershell.inventory import COMMAND
 from failsim.shells.powershell.parameters import fitting
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import Array, Thing, Trouble, Unclear, Unknown
+from failsim.shells.powershell.values import Array, Thing, Trouble, Unclear, Unknown, plain
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 
 
@@ -119,8 +119,8 @@ def _write(shell: Shell, frame: Run) -> None:
     shell.write(values.handed_on(frame.values.pop()), frame.outs[-1])
 
 
-def _collect(_: Shell, frame: Run) -> None:
-    frame.outs.append([])
+def _collect(_: Shell, frame: Run, as_array: bool = False) -> None:
+    frame.outs.append(Array() if as_array else [])
 
 
 def _collected(_: Shell, frame: Run, always: bool) -> None:
@@ -150,9 +150,9 @@ def _well(shell: Shell, _: Run) -> None:
     shell.well = True
 
 
-def _enumerate(shell: Shell, frame: Run, name: str, body: Doubt) -> None:
+def _enumerate(shell: Shell, frame: Run, name: str, entries: bool, body: Doubt) -> None:
     """A table or a list that is changed while a loop goes over it ends that loop with an error."""
-    grows = isinstance(shell.variable(name), values.Table | values.Growing)
+    grows = isinstance(shell.variable(name), values.Table | values.Growing if entries else values.Growing)
     if grows and name.lower() in Survey(shell, frame.scope).of(body).sets:
         shell.pass_over(shell.line(), f"${name}", "a loop ends where it changes what it goes over; @(...) makes a copy")
 

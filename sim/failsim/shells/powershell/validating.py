@@ -13,7 +13,7 @@ from typing import Any
 from failsim.shells.powershell import evaluated
 from failsim.shells.powershell.binding import BINDING
 from failsim.shells.powershell.compiling import Parameter
-from failsim.shells.powershell.frames import Then
+from failsim.shells.powershell.frames import Run, Then
 from failsim.shells.powershell.parameters import refused
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Assumed, Trouble, Unknown, each, truth
@@ -63,4 +63,9 @@ def _validated_then(_: Shell, name: str, said: list[Any]) -> None:
         raise Trouble("ParameterArgumentValidationError", f"Cannot validate argument on parameter '{name}'.", BINDING)
 
 
-THEN: dict[str, Callable[..., None]] = {"validated": _validated_then}
+def _assign_then(shell: Shell, frame: Run, name: str, kind: str | None) -> None:
+    """The value on the stack has passed the attributes of its variable."""
+    frame.values[-1] = shell.assign(name, frame.values[-1], kind, frame.scope)
+
+
+THEN: dict[str, Callable[..., None]] = {"validated": _validated_then, "assign": _assign_then}

@@ -103,6 +103,8 @@ class Growing(list[Any]):
         self.of = of
 
 
+INPUT = "PipelineInput"
+"""The element type of an array that stands for `$input` before it is read."""
 KEYS = "KeyCollection"
 """The element type of an array that stands for the `Keys` or `Values` of a table."""
 

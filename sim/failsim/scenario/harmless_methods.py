@@ -1,0 +1,89 @@
+"""The allow-list of .NET methods: those that change no registry key, service or cluster.
+
+The methods that the PowerShell interpreter computes itself, such as those of strings, are harmless as well.
+
+Sources:  the reference page of each type.
+"""
+
+from __future__ import annotations
+
+ON_ANY_OBJECT = frozenset(
+    """
+    gettype equals compareto gethashcode where item get_item chars getbytes getstring getnetworkcredential translate
+    addmonths addyears tofiletime converttodatetime selectnodes selectsinglenode getelementsbytagname getattribute
+    ismatch match matches readline readtoend readkey hasflag getaddressbytes computehash promptforchoice
+    shouldprocess shouldcontinue writeverbose writedebug writewarning writeprogress opensubkey
+    """.split()  # noqa: SIM905 - easier to read
+)
+"""Names that only read or display, whatever the type of the object."""
+
+ALL = "*"
+OBJECTS = {
+    "Management.Automation.PSCredential": ALL,
+    "Management.Automation.Host.ChoiceDescription": ALL,
+    "Management.Automation.Host.Size": ALL,
+    "Security.SecureString": ALL,
+    "Security.Principal.NTAccount": ALL,
+    "Security.Principal.SecurityIdentifier": ALL,
+    "Net.NetworkCredential": ALL,
+    "Net.NetworkInformation.Ping": ALL,
+    "Net.Sockets.TcpClient": "connect beginconnect endconnect connectasync close dispose",
+    "Net.Mail.MailMessage": ALL,
+    "Net.Mail.MailAddress": ALL,
+    "Net.Mail.Attachment": ALL,
+    "Net.Mail.SmtpClient": ALL,
+    "Net.WebClient": "downloadstring dispose",
+    "Text.StringBuilder": ALL,
+    "Text.UTF8Encoding": ALL,
+    "Text.ASCIIEncoding": ALL,
+    "Text.UnicodeEncoding": ALL,
+    "Random": ALL,
+    "Diagnostics.Stopwatch": ALL,
+    "Data.DataSet": ALL,
+    "Data.DataTable": ALL,
+    "Data.SqlClient.SqlConnection": "open close dispose createcommand changedatabase",
+    "Data.SqlClient.SqlCommand": "dispose",
+    "Data.SqlClient.SqlDataAdapter": "dispose",
+    "Data.SqlClient.SqlConnectionStringBuilder": ALL,
+    "Xml.XmlDocument": "load loadxml selectnodes selectsinglenode getelementsbytagname",
+}
+"""The types below `System`, each with its harmless methods."""
+
+_BY_NAME = {name.lower(): name for name in OBJECTS} | {
+    "pscredential": "Management.Automation.PSCredential",
+    "securestring": "Security.SecureString",
+}
+_STATIC = frozenset(
+    [
+        *("math", "string", "char", "convert", "bitconverter", "regex", "text.regularexpressions.regex", "enum"),
+        *("int16", "int32", "int64", "uint16", "uint32", "uint64", "byte", "double", "decimal", "boolean"),
+        *("datetime", "timespan", "timezoneinfo", "guid", "version", "uri", "net.ipaddress", "ipaddress", "net.dns"),
+        *("io.path", "text.encoding", "console", "gc", "web.httputility", "net.webutility"),
+        *("security.principal.windowsidentity", "management.managementdatetimeconverter"),
+        *("diagnostics.fileversioninfo", "globalization.cultureinfo"),
+    ]
+)
+"""Types whose static methods all change nothing."""
+_SOME_STATIC = {
+    "environment": ("get", "expand"),
+    "runtime.interopservices.marshal": ("securestringto", "ptrtostring", "zerofree", "releasecomobject"),
+    "diagnostics.process": ("get",),
+    "diagnostics.eventlog": ("get", "exists", "sourceexists", "writeentry", "createeventsource"),
+    "reflection.assembly": ("load", "get"),
+}
+"""How the harmless static methods of other types begin."""
+
+
+def _short(kind: str) -> str:
+    return kind.lower().removeprefix("system.")
+
+
+def type_named(kind: str) -> str | None:
+    """The key of `OBJECTS` for a type as a script names it; None if it is not listed."""
+    return _BY_NAME.get(_short(kind))
+
+
+def is_static(kind: str, method: str) -> bool:
+    """Whether `[kind]::method()` changes nothing. `kind` is the full name, with or without `System`."""
+    name, low = _short(kind), method.lower()
+    return name in _STATIC or low.startswith(_SOME_STATIC.get(name, ())) or (low == "new" and name in _BY_NAME)
