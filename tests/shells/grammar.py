@@ -69,6 +69,8 @@ class _Seen:
             case "change":
                 name = ("postfix" if parts[2] else "") + ("plusplus" if parts[1] > 0 else "minusminus")
                 return ["unary", name, self(parts[0])]
+            case "cast" if parts[0].startswith("["):  # an attribute
+                return self(parts[1])
             case "block":
                 return [kind, self(parts[0])]
             case "for":
