@@ -17,6 +17,7 @@ from failsim.cluster.properties import group_default, resource_default
 from failsim.cluster.state import Cluster, State
 from failsim.history import events
 from failsim.registry import KeyTree, Type, Value
+from failsim.scenario.cluster_names import PLACEHOLDER
 from failsim.scenario.command import (
     ClusterVerb,
     GroupVerb,
@@ -288,7 +289,7 @@ def of_cluster(plan: ClusterPlan, request: OnCluster) -> str:
     return f"Cluster Name: {NAME}\nCluster Version: {version} (Windows {plan.release})"
 
 
-NAME = "CLUSTER"
+NAME = PLACEHOLDER
 """What the cluster is called: the scenario language gives it no name."""
 
 

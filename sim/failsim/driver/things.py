@@ -102,29 +102,31 @@ def _of_cluster(world: World, request: Any) -> tuple[Thing, ...]:
             common = verb is ResourceVerb.COMMON
             found = listings.stored(cluster.plan, world.database.root, name, common=common)
             return tuple(
-                Thing("ClusterParameter", {"ClusterObject": name, "Name": each, "Value": value})
+                Thing("ClusterParameter", {"ClusterObject": resource(cluster, name), "Name": each, "Value": value})
                 for each, value in found.items()
                 if request.name is None or request.name.lower() == each.lower()
             )
         case OnResource(verb=ResourceVerb.OWNERS, resource=str(name)):
             nodes = tuple(node(cluster, each) for each in setup.possible_owners(cluster, name))
-            return (Thing("ClusterOwnerNodeList", {"ClusterObject": name, "OwnerNodes": nodes}),)
+            return (Thing("ClusterOwnerNodeList", {"ClusterObject": resource(cluster, name), "OwnerNodes": nodes}),)
         case OnResource(verb=ResourceVerb.DEPENDENCIES, resource=str(name)):
             needed = " and ".join(f"([{need}])" for need in cluster.plan.resources[name].depends_on)
-            return (Thing("ClusterResourceDependency", {"Resource": name, "DependencyExpression": needed}),)
+            properties = {"Resource": resource(cluster, name), "DependencyExpression": needed}
+            return (Thing("ClusterResourceDependency", properties),)
         case OnGroup(verb=GroupVerb.STATUS, group=name):
             return tuple(group(cluster, each) for each in (cluster.groups if name is None else (name,)))
         case OnGroup(verb=GroupVerb.OWNERS, group=str(name)):
             nodes = tuple(node(cluster, each) for each in cluster.plan.groups[name].preferred_owners)
-            return (Thing("ClusterOwnerNodeList", {"ClusterObject": name, "OwnerNodes": nodes}),)
+            return (Thing("ClusterOwnerNodeList", {"ClusterObject": group(cluster, name), "OwnerNodes": nodes}),)
         case OnNode(verb=NodeVerb.STATUS, node=name):
             return tuple(node(cluster, each) for each in (setup.members_of(cluster) if name is None else (name,)))
         case OnCluster(verb=ClusterVerb.QUORUM):
             quorum = cluster.plan.quorum
-            return (Thing("ClusterQuorum", {"QuorumResource": quorum.witness, "QuorumType": str(quorum.model)}),)
+            witness = Thing("ClusterResource", {"Name": quorum.witness}) if quorum.witness else None
+            return (Thing("ClusterQuorum", {"QuorumResource": witness, "QuorumType": str(quorum.model)}),)
         case OnCluster():
             numbers = {name: int(listings.cluster_property(cluster, name)) for name in CLUSTER_PROPERTIES[1:]}
-            return (Thing("Cluster", {"Name": listings.NAME, **numbers}),)
+            return (Thing("Cluster", {"Name": cluster.plan.name or listings.NAME, **numbers}),)
     return ()
 
 
@@ -167,7 +169,7 @@ def node(cluster: Cluster, name: str) -> Thing:
 def _checkpoints(world: World, names: tuple[str, ...], pattern: str | None) -> list[Thing]:
     wanted = listings.wildcard(pattern or "*")
     return [
-        Thing("ClusterCheckpoint", {"ResourceName": name, "Name": str(checkpoint.key)})
+        Thing("ClusterCheckpoint", {"Resource": resource(world.cluster, name), "Name": str(checkpoint.key)})
         for name in names
         for checkpoint in database.listed(world.plan, world.database.root, name)
         if wanted.fullmatch(str(checkpoint.key))

@@ -308,7 +308,7 @@ def _literal(line: str, node: Any) -> Argument:
         case "const":
             return Argument("", what[0], str(what[0]), at, at, quoted=line[at] in QUOTES)
         case "number":
-            return Argument("", what[0], what[1], at, at)
+            return Argument("", float(what[0][1]), what[1], at, at)
         case "array":
             items = [_literal(line, each).text or "" for each in what[0]]
             if any("," in item for item in items):

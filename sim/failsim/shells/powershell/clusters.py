@@ -8,17 +8,16 @@ Assumed:  an object says what was so when it was handed on; a text of it is its 
 from __future__ import annotations
 
 from collections.abc import Callable
-from itertools import product
 from typing import Any
 
-from failsim.cluster.database import COMMON, PRIVATE
+from failsim.cluster.database import COMMON
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.setup import CreateGroup, CreateResource
 from failsim.registry import Value
-from failsim.registry import Value as RegistryValue
 from failsim.scenario import powershell as requests
 from failsim.scenario.cluster_exe import property_value
-from failsim.scenario.cmdlets import FOLLOWED
+from failsim.scenario.cluster_names import NAME_IT, PLACEHOLDER
+from failsim.scenario.cmdlets import FOLLOWED, of_cluster
 from failsim.scenario.command import (
     FOREVER,
     AddCheckpoints,
@@ -30,55 +29,55 @@ from failsim.scenario.command import (
     OnGroup,
     OnNode,
     OnResource,
-    ReadProperty,
     Reconfigure,
     Request,
     ResourceVerb,
     SetParameters,
 )
 from failsim.scenario.command import Shell as Tool
-from failsim.scenario.net_exe import CLUSTER_SERVICE
-from failsim.scenario.words import CommandError, Names, Word, find
+from failsim.scenario.words import CORE_OBJECTS, Code, CommandError, Names, Word, find, has_wildcards, named, show
 from failsim.shells import machine
-from failsim.shells.machine import Enter, Look, Pause
+from failsim.shells.addressing import OTHER_CLUSTER
+from failsim.shells.machine import Enter, Look
 from failsim.shells.powershell import enumerations, members, operators
 from failsim.shells.powershell.asking import typed
-from failsim.shells.powershell.binding import Cmdlet, cmdlet
+from failsim.shells.powershell.binding import BINDING, Cmdlet, cmdlet
 from failsim.shells.powershell.data import data
 from failsim.shells.powershell.frames import Run, Stage, Then
 from failsim.shells.powershell.programs import pass_over
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import NOTHING, Array, Assumed, Table, Thing, Trouble, Unknown, each, text_of
+from failsim.shells.powershell.values import (
+    NOTHING,
+    Array,
+    Assumed,
+    Table,
+    Thing,
+    Trouble,
+    Unclear,
+    Unknown,
+    each,
+    text_of,
+)
+from failsim.shells.reasons import Reason, prefixed
 from msgspec.structs import replace
 
 SPACE = "Microsoft.FailoverClusters.PowerShell"
 
-_READ = {
-    "Get-Cluster": Cmdlet("Get-Cluster", ("Name", "Domain"), (), ("Name",)),
-    "Get-Service": Cmdlet(
-        "Get-Service",
-        ("Name", "DisplayName", "ComputerName", "Include", "Exclude"),
-        ("DependentServices", "RequiredServices"),
-        ("Name",),
-    ),
-}
 CMDLETS: tuple[Cmdlet, ...] = (
-    *(known for name, known in FOLLOWED.items() if "Cluster" in name or name.endswith("-Service")),
-    *_READ.values(),
-    *(cmdlet(name, "Name Cluster Wait", "Force", "Name") for name in ("Stop-Cluster", "Start-Cluster")),
-    *(
-        cmdlet(name, "ComputerName Credential Timeout Delay For", "Force Wait AsJob", "ComputerName")
-        for name in ("Restart-Computer", "Stop-Computer")
-    ),
-    cmdlet(
+    *(known for name, known in FOLLOWED.items() if "Cluster" in name),
+    cmdlet("Get-Cluster", "[string]Name", "", "Name", others="Domain"),
+    cmdlet("Stop-Cluster", "[string]Cluster|Name InputObject", "Force Confirm", "Cluster", others="Wait"),
+    cmdlet("Start-Cluster", "[string]Cluster|Name", "", "Cluster", others="Wait IgnorePersistentState|IPS"),
+    # The role's network name, addresses and storage are not created: none of them has a checkpoint of the service.
+    of_cluster(
         "Add-ClusterGenericServiceRole",
-        "ServiceName Name CheckpointKey StaticAddress IgnoreNetwork Storage Cluster Wait",
+        "[string]ServiceName [string]Name CheckpointKey StaticAddress IgnoreNetwork Storage",
         "",
-        "ServiceName",
+        "Name",
+        "Wait",
     ),
 )
 
-# The parameter that an object through the pipe is for, by the noun of the cmdlet and the kind of the object.
 _PIPED = {
     ("ClusterResource", "ClusterResource"): "Name",
     ("ClusterResourceFailure", "ClusterResource"): "Name",
@@ -87,19 +86,37 @@ _PIPED = {
     ("ClusterOwnerNode", "ClusterResource"): "Resource",
     ("ClusterResourceDependency", "ClusterResource"): "Resource",
     ("ClusterGroup", "ClusterGroup"): "Name",
-    ("ClusterResource", "ClusterGroup"): "*group",
     ("ClusterOwnerNode", "ClusterGroup"): "Group",
     ("ClusterNode", "ClusterNode"): "Name",
-    ("ClusterGroup", "ClusterNode"): "*node",
-    ("Service", "Service"): "Name",
+    ("Add-ClusterResource", "ClusterGroup"): "Group",
 }
+"""The parameter that a piped object stands for, by cmdlet or noun, and by type (INPUTS of each page)."""
+
+_FILTERS = {
+    ("Get-ClusterResource", "ClusterGroup"): "OwnerGroup",
+    ("Get-ClusterResource", "ClusterNode"): "OwnerNode",
+    ("Get-ClusterGroup", "ClusterNode"): "OwnerNode",
+}
+"""A piped owner selects the objects that have it in this property."""
+
+_TAKE_A_CLUSTER = (
+    *("Get-ClusterResource", "Get-ClusterGroup", "Get-ClusterNode", "Add-ClusterGroup", "Suspend-ClusterNode"),
+    *("Get-ClusterCheckpoint", "Add-ClusterCheckpoint", "Remove-ClusterCheckpoint", "Get-ClusterQuorum"),
+    *("Set-ClusterQuorum", "Stop-Cluster", "Add-ClusterGenericServiceRole"),
+)
+"""A piped cluster only says where these run."""
+
+_MAY_BE_NULL = ("Value", "Owners", "Dependency", "WhatIf", "Confirm")
+
+Filter = tuple[str, str] | None
+"""A property, and the name that it must have."""
 
 
 def _property(kind: str, name: str, value: Any) -> Any:
     """A property of an object. A state is a name and a number; what no scenario says serves as a name."""
     if name == "State":
         return enumerations.member(f"{SPACE}.{kind}State", value) or value
-    if (kind, name) in (("Cluster", "Name"), ("ClusterResource", "Id")):
+    if (kind, name) == ("ClusterResource", "Id") or (kind, name, value) == ("Cluster", "Name", PLACEHOLDER):
         return Assumed(value, f"depends on the {name} of a {kind}, which is not known here")
     return handed(value)
 
@@ -110,88 +127,122 @@ def handed(value: Any) -> Any:
         text = value.properties.get("Name")
         properties = ((name, _property(value.kind, name, inner)) for name, inner in value.properties.items())
         return Thing(f"{SPACE}.{value.kind}", properties, None if text is None else str(text))
-    if isinstance(value, RegistryValue):
+    if isinstance(value, Value):
         return data(value)
     return Array(map(handed, value)) if isinstance(value, tuple) else value
 
 
+def _kind(value: Any) -> str:
+    """The type of a cluster object without its namespace; empty for any other value."""
+    return value.kind.rpartition(".")[2] if isinstance(value, Thing) and value.kind.startswith(SPACE) else ""
+
+
+def _unclear(what: str) -> Unclear:
+    return Unclear(Unknown(f"depends on {what}, which is not modelled"))
+
+
 def take(shell: Shell, stage: Stage, item: Any) -> None:
-    """One object, or none: what the command is about is in its arguments. Raises Trouble."""
+    """Run the cmdlet for a piped object, for each `-InputObject`, or by itself. Raises Trouble and Unclear."""
+    for name, value in stage.given.items():
+        if name not in _MAY_BE_NULL and value in (None, "", []):
+            raise _unclear(f"an empty -{name} of {stage.does}")
     given = dict(stage.given)
-    verb, _, noun = stage.does.partition("-")
-    if item is NOTHING and noun != "ClusterParameter" and given.get("InputObject") is not None:
-        # What a pipe would have handed on.
-        stage.given = {name: value for name, value in given.items() if name != "InputObject"}
-        for one in reversed(each(given["InputObject"])):
-            take(shell, stage, one)
-        return
-    only: tuple[str, str] | None = None
-    if item is not NOTHING:
-        kind = item.kind.rpartition(".")[2] if isinstance(item, Thing) else ""
-        parameter = _PIPED.get((noun, kind))
-        if kind == "ClusterCheckpoint" and noun == "ClusterCheckpoint":
-            given["ResourceName"], given["CheckpointName"] = item.get("ResourceName"), item.get("Name")
-        elif parameter in ("*group", "*node"):
-            only = ("OwnerGroup" if parameter == "*group" else "OwnerNode"), text_of(item)
-        elif parameter is not None:
-            given.setdefault(parameter, text_of(item))
+    if isinstance(given.get("InputObject"), str) and stage.does.endswith("-ClusterParameter"):
+        items = [item]  # a resource by its name, as a plain line may give it
+    else:
+        items = each(given.pop("InputObject")) if item is NOTHING and "InputObject" in given else [item]
+    for one in reversed(items):
+        arguments, only = (given, None) if one is NOTHING else _with_input(stage.does, given, one)
+        if stage.does.startswith("Get-"):
+            _look(shell, stage, arguments, only)
         else:
-            wanted = FOLLOWED.get(stage.does)
-            first = wanted.positions[0] if wanted is not None and wanted.positions else "Name"
-            given.setdefault(first, text_of(item))
-    if stage.does == "Get-Service" or noun == "Service":
-        if isinstance(item, Thing) and item.has("MachineName"):
-            given["ComputerName"] = item.get("MachineName")
-        _service(shell, stage, given)
-        return
-    if verb == "Get" or stage.does == "Test-Cluster":
-        _look(shell, stage, given, only)
-        return
-    subject = next((name for name in ("Name", "InputObject", "ResourceName", "Resource") if name in given), None)
-    subjects = each(given[subject]) if subject is not None and verb not in ("Add",) else [None]
-    for one in reversed(subjects):
-        _change(shell, stage, {**given, **({} if subject is None or verb == "Add" else {subject: one})})
+            _CHANGES.get(stage.does, _change_each)(shell, stage, arguments)
+
+
+def _with_input(name: str, given: dict[str, Any], item: Any) -> tuple[dict[str, Any], Filter]:
+    """The arguments with what a piped object means to the cmdlet. Raises Unclear if that is not documented."""
+    kind, noun = _kind(item), name.partition("-")[2]
+    if kind == "Cluster" and name in _TAKE_A_CLUSTER:
+        return given, None
+    if (name, kind) in _FILTERS:
+        return given, (_FILTERS[name, kind], text_of(item))
+    if kind == noun == "ClusterCheckpoint" and not name.startswith("Add-"):
+        return {**given, "ResourceName": text_of(item.get("Resource")), "CheckpointName": item.get("Name")}, None
+    parameter = _PIPED.get((name, kind)) or _PIPED.get((noun, kind))
+    if parameter is None or parameter in given:
+        raise _unclear(f"what {name} does with {'a ' + kind if kind else show(text_of(item))} as its input")
+    return {**given, parameter: text_of(item)}, None
+
+
+def _command(text: str, request: Request, given: dict[str, Any]) -> Command:
+    return Command(text, Tool.POWERSHELL, request, text_of(given.get("Cluster")))
+
+
+def _failure(name: str, text: str) -> Trouble:
+    return Trouble(name, text, f"{SPACE}.ClusterCmdletException")
 
 
 # --- looking ------------------------------------------------------------------------------------------------
 
 
-def _look(shell: Shell, stage: Stage, given: dict[str, Any], only: tuple[str, str] | None) -> None:
-    noun = stage.does.partition("-")[2]
-    names = shell.surroundings.names
+def _look(shell: Shell, stage: Stage, given: dict[str, Any], only: Filter) -> None:
+    """Ask for all objects of a kind; names and patterns select among them afterwards. Raises Trouble and Unclear."""
     wanted = given.get("Name")
-    match noun:
+    match stage.does.partition("-")[2]:
         case "ClusterResource":
-            request: Request = OnResource(ResourceVerb.STATUS, None)
+            asked: list[Request] = [OnResource(ResourceVerb.STATUS, None)]
         case "ClusterGroup":
-            request = OnGroup(GroupVerb.STATUS, None)
+            asked = [OnGroup(GroupVerb.STATUS, None)]
         case "ClusterNode":
-            request = OnNode(NodeVerb.STATUS, None)
+            asked = [OnNode(NodeVerb.STATUS, None)]
         case "Cluster":
-            request, wanted = OnCluster(ClusterVerb.LIST), None
-        case "ClusterQuorum":
-            request, wanted = OnCluster(ClusterVerb.QUORUM), None
+            asked, given, wanted = [OnCluster(ClusterVerb.LIST)], {"Cluster": wanted}, None
+        case "ClusterParameter":
+            asked = [_query(shell, stage, {**given, "Name": None})]
+            wanted = "*" if wanted is None else wanted
+        case "ClusterCheckpoint" | "ClusterResourceDependency" as noun:
+            subject = "ResourceName" if noun == "ClusterCheckpoint" else "Resource"
+            resources = _expanded(given[subject], shell.surroundings.names.resources) if subject in given else [None]
+            asked = [_query(shell, stage, {**given, subject: resource}) for resource in resources]
         case _:
-            given.pop("Cluster", None)
-            request, wanted = _request(shell, stage.does, given, names), None
+            asked = [_query(shell, stage, given)]
+    if has_wildcards(text_of(given.get("Cluster"))):
+        raise _unclear("a wildcard in the name of a cluster")
     patterns = None if wanted is None else [text_of(name) for name in each(wanted)]
-    command = Command("", Tool.POWERSHELL, request)
-    shell.frames.append(Then("looked", [stage, patterns, only], Look(command, shell.node)))
+    for request in reversed(asked):
+        shell.frames.append(Then("looked", [stage, patterns, only], Look(_command("", request, given), shell.node)))
 
 
-_CORE = {
-    **dict.fromkeys(("cluster group", "available storage"), "ClusterGroup"),
-    **dict.fromkeys(("cluster name", "cluster ip address"), "ClusterResource"),
-}
-"""What every cluster has besides what a scenario lists: nobody knows here how it stands."""
+def _expanded(patterns: Any, known: tuple[str, ...]) -> list[str]:
+    """The names, with each pattern replaced by the known names that it matches."""
+    found: list[str] = []
+    for pattern in map(text_of, each(patterns)):
+        found += filter(operators.wildcard(pattern).fullmatch, known) if has_wildcards(pattern) else [pattern]
+    return found
 
 
-def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: tuple[str, str] | None) -> None:
-    answer = shell.answer
+def _query(shell: Shell, stage: Stage, given: dict[str, Any]) -> Request:
+    """The request of a cmdlet that only reads. Raises Trouble and Unclear."""
+    try:
+        return _request(stage.does, given, shell.surroundings.names)
+    except CommandError as error:
+        if error.code is Code.CORE_OBJECT:
+            raise _unclear("a core group or resource of the cluster") from None
+        raise _failure("ClusterObjectNotFound", f"{stage.does}: {error.problem}") from None
+
+
+_NOUNS = {"ClusterResource": "resource", "ClusterGroup": "group", "ClusterNode": "node"}
+
+
+def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: Filter) -> None:
+    answer, noun = shell.answer, stage.does.partition("-")[2]
     assert answer is not None
+    if answer.error == OTHER_CLUSTER:
+        why = Reason(f"depends on a cluster that may not be this one: {answer.output}", NAME_IT)
+        shell.write([Unknown(why)], stage.out)
+        return
     if answer.error:
-        text = answer.output or answer.error
-        shell.complain(Trouble("ClusterCommandFailed", text, f"{SPACE}.ClusterCmdletException"), stage.action)
+        shell.complain(_failure("ClusterCommandFailed", answer.output or answer.error), stage.action)
         return
     things = [handed(thing) for thing in answer.things]
     if shell.surroundings.registry is None:
@@ -199,136 +250,136 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: t
             thing.put(members.WHOLE, True)
     if only is not None:
         things = [thing for thing in things if text_of(thing.get(only[0])).lower() == only[1].lower()]
-    if patterns is None:
-        shell.write(things, stage.out)
-        return
-    found: list[Any] = []
-    for pattern in patterns:
-        core = _CORE.get(pattern.lower())
-        if core is not None and not any(text_of(thing).lower() == pattern.lower() for thing in things):
-            found.append(Thing(f"{SPACE}.{core}", (("Name", pattern),), pattern))
-            continue
-        here = [thing for thing in things if operators.wildcard(pattern).fullmatch(text_of(thing))]
-        if not here and not any(mark in pattern for mark in "*?["):
-            noun = {
-                "ClusterResource": "cluster resource",
-                "ClusterGroup": "cluster group",
-                "ClusterNode": "cluster node",
-            }
-            what = noun.get(stage.does.partition("-")[2], "object")
-            text = f"The {what} '{pattern}' was not found."
-            shell.complain(Trouble("ClusterObjectNotFound", text, f"{SPACE}.ClusterCmdletException"), stage.action)
+        if not things and only[1].lower() in CORE_OBJECTS:
+            raise _unclear(f"the resources of {show(only[1])}")
+    found: list[Any] = things if patterns is None else []
+    for pattern in patterns or ():
+        matches = operators.wildcard(pattern).fullmatch
+        here = [thing for thing in things if matches(text_of(thing)) or text_of(thing).lower() == pattern.lower()]
         found += here
+        if noun == "ClusterParameter":
+            if not here or has_wildcards(pattern):  # no scenario is known to list all parameters
+                why = Reason("depends on resource parameters that the scenario does not list", _LIST_PARAMETER)
+                found.append(Unknown(why))
+        elif not here and CORE_OBJECTS.get(pattern.lower()) == _NOUNS[noun]:
+            found.append(Thing(f"{SPACE}.{noun}", (("Name", pattern),), pattern))
+        elif not here and not has_wildcards(pattern):
+            text = f"The cluster {_NOUNS[noun]} '{pattern}' was not found."
+            shell.complain(_failure("ClusterObjectNotFound", text), stage.action)
     shell.write(found, stage.out)
+
+
+_LIST_PARAMETER = "ask for the parameter by name, and add it to the resource's 'parameters' in the cluster file"
 
 
 # --- changing -----------------------------------------------------------------------------------------------
 
 
-_TO_THE_SHELL = ("ErrorAction", "WarningAction", "WhatIf", "Verbose", "Debug", "Confirm")
-
-
-def _request(shell: Shell, name: str, given: dict[str, Any], names: Names) -> Request:
-    """What a cmdlet with these arguments asks for. Raises Trouble."""
+def _request(name: str, given: dict[str, Any], names: Names) -> Request:
+    """What a cmdlet with these arguments asks for. A switch that is off is left out. Raises CommandError."""
+    entry = FOLLOWED[name]
     words = {
-        parameter: Word(_written(given, parameter), 0, bare=not isinstance(value, str))
+        parameter: Word(_written(value), 0, bare=not isinstance(value, str))
         for parameter, value in given.items()
-        if not parameter.startswith("*") and parameter not in _TO_THE_SHELL and value is not None and value is not False
+        if (parameter in entry.values and value is not None) or (parameter in entry.switches and value)
     }
-    try:
-        return requests.request_of(name, words, names)
-    except CommandError as error:
-        raise Trouble("ClusterObjectNotFound", f"{name}: {error.problem}", f"{SPACE}.ClusterCmdletException") from None
+    return requests.request_of(name, words, names)
 
 
-def _written(given: dict[str, Any], name: str) -> str:
-    value = given[name]
+def _written(value: Any) -> str:
     return ",".join(map(text_of, value)) if isinstance(value, list) else text_of(value)
 
 
-def _change(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
-    if given.pop("WhatIf", False):
+def _change_each(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+    """One change for each name of a list, or for each entry of `Set-ClusterParameter -Multiple`."""
+    table = given.get("Multiple", given.get("Name"))
+    if stage.does == "Set-ClusterParameter" and isinstance(table, Table):
+        others = {name: value for name, value in given.items() if name != "Multiple"}
+        changes = [{**others, "Name": text_of(key), "Value": value} for key, value in table.pairs()]
+    else:
+        changes = [{**given, "Name": name} for name in each(given["Name"])] if "Name" in given else [given]
+    for arguments in reversed(changes):
+        change(shell, stage, arguments)
+
+
+def change(shell: Shell, stage: Stage, given: dict[str, Any], *, writes: bool = True) -> None:
+    """Enter the change that a cmdlet asks for with these arguments. `writes`: it outputs the changed object."""
+    if given.get("WhatIf"):
         return
-    names = shell.surroundings.names
-    line = stage.call.line
-    tables = [each for each in (given.get("Multiple"), given.get("Name")) if isinstance(each, Table)]
-    if stage.does == "Set-ClusterParameter" and tables:
-        given.pop("Multiple", None)
-        for key, value in reversed(list(tables[0].pairs())):
-            _change(shell, stage, {**given, "Name": text_of(key), "Value": value})
-        return
-    shown = [
-        (name, value)
-        for name, value in given.items()
-        if not name.startswith("*") and name not in ("ErrorAction", "WarningAction", "Confirm")
-    ]
-    text = typed(stage.does, *shown)
+    hidden = ("ErrorAction", "WarningAction", "Confirm", "WhatIf")
+    shown = [(name, value) for name, value in given.items() if not name.startswith("*") and name not in hidden]
+    off = [f"-{name}:$false" for name, value in shown if value is False and name != "Value"]
+    text = " ".join([typed(stage.does, *(each for each in shown if each[1] is not False or each[0] == "Value")), *off])
     try:
-        request = _request(shell, stage.does, given, names)
-    except Trouble as trouble:
-        problem = trouble.text.partition(": ")[2]
-        if shell.preference(stage.action) not in ("silentlycontinue", "ignore"):
-            pass_over(shell, stage.call.text, problem, line)
-        shell.complain(trouble, stage.action, shown=True)
+        request = _request(stage.does, given, shell.surroundings.names)
+    except CommandError as error:
+        quiet = shell.preference(stage.action) in ("silentlycontinue", "ignore")
+        if not quiet or error.code is not Code.UNKNOWN_NAME or has_wildcards(text):
+            pass_over(shell, stage.call.text, error.problem, stage.call.line)
+        shell.complain(_failure("ClusterObjectNotFound", f"{stage.does}: {error.problem}"), stage.action, shown=True)
         return
-    _enter(shell, stage, text, request)
+    enter(shell, stage, _command(text, request, given), writes=writes)
 
 
-def _enter(shell: Shell, stage: Stage, text: str, request: Request) -> None:
-    """Type a command, whose object is handed on afterwards."""
+def enter(shell: Shell, stage: Stage, command: Command, *, writes: bool = True) -> None:
+    """Enter a command. `writes`: output the changed object afterwards."""
     node, line = shell.node, stage.call.line
     label = f"line {line}" + (f" on {node}" if node else "")
-    hands_on = stage.out is not None
-    command = Command(text, Tool.POWERSHELL, request)
-    shell.frames.append(Then("changed", [stage, request, hands_on], Enter(command, label, node)))
+    shell.frames.append(
+        Then("changed", [stage, command, writes and stage.out is not None], Enter(command, label, node))
+    )
 
 
-def _changed_then(shell: Shell, stage: Stage, request: Request, hands_on: bool) -> None:
+def _changed_then(shell: Shell, stage: Stage, command: Command, writes: bool) -> None:
     """The command has returned: it hands on the object that it was about, as it is now."""
     answer = shell.answer
     assert answer is not None
     if answer.error and answer.error != "ERROR_IO_PENDING":
-        text = answer.output or answer.error
-        shell.complain(
-            Trouble("ClusterCommandFailed", text, f"{SPACE}.ClusterCmdletException"), stage.action, shown=True
-        )
+        shell.complain(_failure("ClusterCommandFailed", answer.output or answer.error), stage.action, shown=True)
         return
     names = shell.surroundings.names
-    match request:  # what a script makes, it may name
+    again: Request | None = None
+    match command.request:  # what a script makes, it may name
         case Reconfigure(change=CreateGroup(group=str(name))):
             names = replace(names, groups=(*names.groups, name))
         case Reconfigure(change=CreateResource(resource=str(name))):
-            names = replace(names, resources=(*names.resources, name))
-    shell.surroundings = replace(shell.surroundings, names=names)
-    if not hands_on:
-        return
-    again: Request | None = None
-    match request:
+            running = {**names.running, name: False} if name not in names.running else names.running
+            names = replace(names, resources=(*names.resources, name), running=running)
         case OnResource(resource=str(name)):
             again = OnResource(ResourceVerb.STATUS, name)
         case OnGroup(group=str(name)):
             again = OnGroup(GroupVerb.STATUS, name)
         case OnNode(node=node):
-            again = OnNode(NodeVerb.STATUS, node or shell.node or shell.surroundings.node)
-    if again is not None:
-        shell.frames.append(Then("looked", [stage, None, None], Look(Command("", Tool.POWERSHELL, again), shell.node)))
+            again = OnNode(NodeVerb.STATUS, node or shell.here)
+    shell.surroundings = replace(shell.surroundings, names=names)
+    if writes and again is not None:
+        shell.frames.append(
+            Then("looked", [stage, None, None], Look(replace(command, text="", request=again), shell.node))
+        )
+    elif writes and not isinstance(command.request, SetParameters):
+        shell.write([Unknown(f"depends on the output of {stage.does}, which is not modelled")], stage.out)
 
 
-# --- whole clusters, roles and machines ---------------------------------------------------------------------
+# --- whole clusters and roles -------------------------------------------------------------------------------
 
 
-def _cluster(shell: Shell, stage: Stage, _: Any) -> None:
+def _cluster(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
     """`Stop-Cluster`, `Start-Cluster`: the cluster service of every node."""
     verb = NodeVerb.STOP if stage.does == "Stop-Cluster" else NodeVerb.START
     for node in reversed(shell.surroundings.names.nodes):
-        _enter(shell, stage, f"{stage.does} ({node})", OnNode(verb, node, FOREVER))
+        enter(shell, stage, _command(f"{stage.does} ({node})", OnNode(verb, node, FOREVER), given))
 
 
-def _role(shell: Shell, stage: Stage, _: Any) -> None:
+def _role(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
     """`Add-ClusterGenericServiceRole`: a group with the service as its resource, which comes online."""
-    service = text_of(stage.given.get("ServiceName"))
-    group = text_of(stage.given.get("Name") or service)
-    keys = stage.given.get("CheckpointKey")
+    if "ServiceName" not in given:
+        raise Trouble("MissingMandatoryParameter", f"{stage.does} needs -ServiceName.", BINDING)
+    service = text_of(given["ServiceName"])
+    group = text_of(given.get("Name") or service)
+    keys = given.get("CheckpointKey")
+    names = shell.surroundings.names
+    names = replace(names, services={**names.services, service: service}, running={**names.running, service: True})
+    shell.surroundings = replace(shell.surroundings, names=names)
     steps: list[Request] = [
         Reconfigure(CreateGroup(group)),
         Reconfigure(CreateResource(service, group, ResourceType.GENERIC_SERVICE)),
@@ -337,89 +388,10 @@ def _role(shell: Shell, stage: Stage, _: Any) -> None:
         OnGroup(GroupVerb.ONLINE, group, wait=FOREVER),
     ]
     for request in reversed(steps):
-        _enter(shell, stage, stage.call.text, request)
+        enter(shell, stage, _command(stage.call.text, request, given), writes=request is steps[-1])
 
 
-BOOT = 120_000_000
-"""How long a node is away that restarts (assumed), in microseconds."""
-
-
-def _computer(shell: Shell, stage: Stage, _: Any) -> None:
-    """`Restart-Computer`, `Stop-Computer`: a node leaves gracefully; nothing of a script is run on it afterwards."""
-    from failsim.shells.powershell import doubt  # noqa: PLC0415 - it needs all cmdlets
-    from failsim.shells.powershell.remote import node_of  # noqa: PLC0415 - as above
-
-    here = shell.surroundings.node
-    named = stage.given.get("ComputerName")
-    for name in reversed(each(named) if named is not None else [shell.node or here]):
-        node = node_of(shell, text_of(name))
-        if node is None:
-            continue
-        if node == here:
-            doubt.end_here(shell, f"{node}, where the script runs, shuts down before: nothing from here on is run")
-        if stage.does == "Restart-Computer":
-            _enter(shell, stage, f"{node} starts again", OnNode(NodeVerb.START, node, FOREVER))
-            shell.frames.append(Then("nothing", [], Pause(BOOT)))
-        _enter(shell, stage, stage.call.text, OnNode(NodeVerb.STOP, node, FOREVER))
-
-
-# --- services -----------------------------------------------------------------------------------------------
-
-
-def _service(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
-    """Services that the cluster runs; what is done to others changes nothing here."""
-    services, names = shell.surroundings.names.services, list[str]()
-    for name in each(given.get("Name", given.get("DisplayName", "*"))):
-        if isinstance(name, Thing) and name.has("MachineName"):
-            given["ComputerName"] = name.get("MachineName")
-        meant = [one for one in services if operators.wildcard(text_of(name)).fullmatch(one)]
-        names += meant if meant and stage.does != "Get-Service" else [text_of(name)]
-    for there, name in reversed(list(product(each(given.get("ComputerName") or "."), names))):
-        node, known = shell.disks.machine(text_of(there), shell.here), find(name, tuple(services))
-        if stage.does == "Get-Service" or given.get("PassThru"):
-            _get_service(shell, stage, known or name, node)
-        if stage.does == "Get-Service" or (known is None and name.lower() not in CLUSTER_SERVICE):
-            continue
-        if node == shell.here:
-            quiet = Stage(stage.call, None)
-            quiet.does, quiet.action = stage.does, stage.action
-            _change(shell, quiet, {"Name": known or name})
-        else:
-            why = f"a service of another machine is not followed so; 'Invoke-Command {text_of(there)} {{ ... }}' is"
-            pass_over(shell, stage.call.text, why, stage.call.line)
-
-
-def _get_service(shell: Shell, stage: Stage, name: str, node: str | None) -> None:
-    """Hand on a service as it is on a node; None: on a machine that is none."""
-    resource = shell.surroundings.names.services.get(name)
-    if node is None or (resource is None and name.lower() not in CLUSTER_SERVICE):
-        why = f"depends on the service {name}, which is none of the cluster's"
-        some = any(mark in name for mark in "*?[")
-        shell.write([Unknown(why, among=() if some else (None, _service_thing(name, Unknown(why))))], stage.out)
-        return
-    request = OnNode(NodeVerb.STATUS, node) if resource is None else OnResource(ResourceVerb.STATUS, resource)
-    shell.frames.append(Then("service", [stage, name, node], Look(Command("", Tool.POWERSHELL, request), shell.node)))
-
-
-def _service_thing(name: str, status: Any, there: str = ".") -> Thing:
-    return Thing(
-        "System.ServiceProcess.ServiceController.Service",
-        (("Name", name), ("ServiceName", name), ("MachineName", there), ("Status", status)),
-        name,
-    )
-
-
-def _service_then(shell: Shell, stage: Stage, name: str, node: str) -> None:
-    found = shell.answer.things[0] if shell.answer is not None and shell.answer.things else None
-    if found is not None and found.kind == "ClusterNode":
-        runs = found.get("State") != "Down"
-    else:
-        runs = found is not None and found.get("State") == "Online" and found.get("OwnerNode").get("Name") == node
-    shell.write([_service_thing(name, _status(runs=runs), "." if node == shell.here else node)], stage.out)
-
-
-def _status(*, runs: bool) -> Any:
-    return enumerations.member(enumerations.SERVICE, "Running" if runs else "Stopped")
+_CHANGES = {"Stop-Cluster": _cluster, "Start-Cluster": _cluster, "Add-ClusterGenericServiceRole": _role}
 
 
 # --- properties that are asked for ------------------------------------------------------------------------------
@@ -460,52 +432,47 @@ def _property_then(shell: Shell, frame: Run, name: str) -> None:
 
 
 def sets(of: Any, name: str) -> bool:
-    """Whether `$of.name = value` changes the cluster."""
-    if not isinstance(of, Thing) or not of.kind.startswith(SPACE):
-        return False
-    kind = of.kind.rpartition(".")[2]
-    if kind == "ClusterNode":
-        return name.lower() == "nodeweight"
-    if kind == "Cluster":
-        return name.lower() in ("dynamicquorum", "lowerquorumprioritynodeid")
-    return kind == "ClusterResource" and find(name, tuple(COMMON)) is not None
+    """Whether `$of.name = value` is meant to change the cluster, and not a property that the script has added."""
+    return bool(_kind(of)) and (not of.has(name) or name.lower() in _HANDED_ON)
+
+
+_HANDED_ON = frozenset(map(str.lower, (*requests.NODE_PROPERTIES, *requests.CLUSTER_PROPERTIES, "OwnerNode", "Value")))
 
 
 def set_property(shell: Shell, of: Thing, name: str, value: Any, text: str) -> None:
-    """Change a common property of a node, a resource or the cluster. Raises Trouble."""
-    kind = of.kind.rpartition(".")[2]
-    word = Word(text_of(value), 0)
+    """Change a common property of a node, a resource or the cluster; any other is unresolved."""
+    kind, names = _kind(of), shell.surroundings.names
+    known = find(name, _SETTABLE.get(kind, ()))
+    if known is None or type(value) is Unknown:
+        why = value.why if type(value) is Unknown else f"depends on {name} of a {kind}, which is not modelled"
+        shell.pass_over(shell.line(), text, prefixed("what it does", why))
+        return
+    word, subject = Word(text_of(value), 0), Word(text_of(of), 0)
     try:
         if kind == "ClusterResource":
-            known = find(name, tuple(COMMON)) or name
-            request: Request = SetParameters(text_of(of), ((known, property_value(known, word, COMMON)),), common=True)
+            values = ((known, property_value(known, word, COMMON)),)
+            request: Request = SetParameters(named(subject, names.resources, "resource"), values, common=True)
         else:
-            node = text_of(of) if kind == "ClusterNode" else None
-            prop = find(name, requests.NODE_PROPERTIES if node else requests.CLUSTER_PROPERTIES) or name
-            request = requests.assigned(node, prop, word, shell.surroundings.names)
+            request = requests.assigned(subject.text if kind == "ClusterNode" else None, known, word, names)
     except CommandError as error:
-        raise Trouble("PropertyAssignmentException", error.problem) from None
-    stage = Stage(None, None)
-    shell.frames.append(
-        Then(
-            "changed",
-            [stage, request, False],
-            Enter(Command(text, Tool.POWERSHELL, request), f"line {shell.line()}", shell.node),
-        )
-    )
+        shell.pass_over(shell.line(), text, error.problem)
+        return
+    if of.has(known):
+        of.put(known, value)
+    command = Command(text, Tool.POWERSHELL, request)
+    ask = Enter(command, f"line {shell.line()}", shell.node)
+    shell.frames.append(Then("changed", [Stage(None, None), command, False], ask))
 
 
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
-    **{each_cmdlet.name: take for each_cmdlet in CMDLETS},
-    **dict.fromkeys(("Stop-Cluster", "Start-Cluster"), _cluster),
-    **dict.fromkeys(("Restart-Computer", "Stop-Computer"), _computer),
-    "Add-ClusterGenericServiceRole": _role,
+_SETTABLE = {
+    "ClusterResource": tuple(COMMON),
+    "ClusterNode": ("NodeWeight",),
+    "Cluster": ("DynamicQuorum", "LowerQuorumPriorityNodeID"),
 }
+
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {known.name: take for known in CMDLETS}
 THEN: dict[str, Callable[..., None]] = {
     "looked": _looked_then,
     "changed": _changed_then,
-    "service": _service_then,
     "property of": _property_then,
 }
-
-__all__ = ["PRIVATE", "ReadProperty", "Value"]

@@ -7,11 +7,12 @@ Sources:  the pages of Invoke-Command, New-PSSession and Enter-PSSession (not to
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.machine import Look
-from failsim.shells.powershell import jobs
+from failsim.shells.powershell import computers, jobs, services
 from failsim.shells.powershell.binding import arguments, cmdlet
 from failsim.shells.powershell.compiling import Code
 from failsim.shells.powershell.frames import Pipe, Process, Run, Scope, Stage, Then, copied
@@ -48,13 +49,13 @@ def node_of(shell: Shell, name: str) -> str | None:
 
 def session(shell: Shell, stage: Stage, item: Any) -> None:
     """`New-PSSession`: an object that remembers where it leads."""
-    if _is_32_bit(shell, stage):
+    if _is_other_endpoint(shell, stage):
         return
     opened = []
     for name, _ in _machines(stage.given) or [(shell.here if item is NOTHING else text_of(item), None)]:
         number = len(shell.processes)
         shell.processes[number] = Process()
-        said = (("Id", number), ("ComputerName", name), ("State", "Opened"), ("Name", name))
+        said = (("Id", number), ("ComputerName", name), ("State", "Opened"), ("Name", stage.given.get("Name", name)))
         opened.append(Thing(SESSION, said, name))
     shell.write(opened, stage.out)
 
@@ -73,12 +74,17 @@ def _import(shell: Shell, stage: Stage, _: Any) -> None:
     pass_over(shell, stage.call.text, why, stage.call.line)
 
 
-def _is_32_bit(shell: Shell, stage: Stage) -> bool:
-    """Whether the other PowerShell is one, which is said."""
-    found = text_of(stage.given.get("ConfigurationName")).endswith("32")
-    if found:
-        pass_over(shell, stage.call.text, BITS_32, stage.call.line)
-    return found
+_DEFAULT_ENDPOINT = re.compile(r"(?:microsoft\.powershell|powershell\.\d[\d.]*)?", re.IGNORECASE)
+
+
+def _is_other_endpoint(shell: Shell, stage: Stage) -> bool:
+    """Whether -ConfigurationName selects a 32-bit or a custom PowerShell. That is reported as unresolved."""
+    name = text_of(stage.given.get("ConfigurationName"))
+    if _DEFAULT_ENDPOINT.fullmatch(name):
+        return False
+    why = BITS_32 if name.endswith("32") else f"the session configuration {name} is not modelled"
+    pass_over(shell, stage.call.text, why, stage.call.line)
+    return True
 
 
 def invoke(shell: Shell, stage: Stage, item: Any) -> None:
@@ -102,9 +108,9 @@ def invoke(shell: Shell, stage: Stage, item: Any) -> None:
     if not machines:
         shell.call_block(block, item, stage.out, given, own=True)
         return
-    if _is_32_bit(shell, stage):
+    if _is_other_endpoint(shell, stage):
         return
-    if item is not NOTHING or "InputObject" in stage.given:
+    if item is not NOTHING:
         why = "what is piped to another machine is not followed; -ArgumentList is"
         pass_over(shell, stage.call.text, why, stage.call.line)
         return
@@ -144,9 +150,15 @@ def test(shell: Shell, stage: Stage, item: Any) -> None:
             shell.frames.append(Then("tested node", [stage, node], _reach(node)))
 
 
+_OPEN_PORTS = ("", "135", "445", "5985")
+"""No port, RPC, SMB and WinRM: the services that remote commands are assumed to reach on every node."""
+
+
 def _tested_then(shell: Shell, stage: Stage, node: str) -> None:
     answers = shell.answer is None or not shell.answer.error
-    if stage.given.get("Quiet") or stage.given.get("InformationLevel") is not None:
+    if answers and text_of(stage.given.get("Port")) not in _OPEN_PORTS:
+        shell.write([Unknown(f"depends on whether port {text_of(stage.given['Port'])} of {node} is open")], stage.out)
+    elif stage.given.get("Quiet") or text_of(stage.given.get("InformationLevel")).lower().startswith("q"):
         shell.write([answers], stage.out)
     elif answers or stage.does == "Test-NetConnection":
         said = (("ComputerName", node), ("Address", node), ("PingSucceeded", answers), ("TcpTestSucceeded", answers))
@@ -217,6 +229,8 @@ def _error_then(shell: Shell, record: Thing) -> None:
 
 
 CMDLETS = (
+    *computers.CMDLETS,
+    *services.CMDLETS,
     cmdlet(
         "Enter-PSSession", "ComputerName Session Credential Name Port", "UseSSL EnableNetworkAccess", "ComputerName"
     ),
@@ -224,7 +238,7 @@ CMDLETS = (
     *(
         cmdlet(
             name,
-            "ComputerName Count Delay Port InformationLevel TimeoutSeconds BufferSize Credential Authentication",
+            "ComputerName|CN|TargetName Count Delay Port InformationLevel TimeoutSeconds BufferSize Credential Authentication",
             "Quiet UseSSL",
             "ComputerName",
         )
@@ -232,20 +246,22 @@ CMDLETS = (
     ),
     cmdlet(
         "Invoke-Command",
-        "ComputerName ScriptBlock ArgumentList Session Credential FilePath InputObject ThrottleLimit Authentication "
-        "ConfigurationName SessionOption SessionName JobName Port CertificateThumbprint",
+        "ComputerName|Cn ScriptBlock|Command ArgumentList|Args Session Credential FilePath|PSPath ThrottleLimit "
+        "Authentication ConfigurationName SessionOption JobName Port CertificateThumbprint",
         "AsJob HideComputerName EnableNetworkAccess UseSSL",
         "ComputerName ScriptBlock ArgumentList",
     ),
     cmdlet(
         "New-PSSession",
-        "ComputerName Credential Name SessionOption Authentication ConfigurationName ThrottleLimit Port",
-        "UseSSL",
+        "ComputerName|Cn Credential Name SessionOption Authentication ConfigurationName ThrottleLimit Port",
+        "UseSSL EnableNetworkAccess",
         "ComputerName",
     ),
 )
 _TESTS = ("Test-Connection", "Test-NetConnection", "Test-WSMan")
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+    **computers.TAKE,
+    **services.TAKE,
     "Invoke-Command": invoke,
     "New-PSSession": session,
     "Enter-PSSession": enter,
@@ -255,6 +271,7 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     **dict.fromkeys(_TESTS, test),
 }
 THEN: dict[str, Callable[..., None]] = {
+    **services.THEN,
     "remote": _remote_then,
     "remote error": _error_then,
     "tested node": _tested_then,
