@@ -85,6 +85,7 @@ class Run:
         self._latest = sorted(((_latest(step), index) for index, step in enumerate(scenario.steps)), reverse=True)
         self._next = 0
         self._ends: tuple[int, int] | None = None
+        self._postponed: tuple[object, ...] = ()
         self.overtime = False
         for index, step in enumerate(steps):
             if isinstance(step.when, At) or index == 0:
@@ -96,7 +97,7 @@ class Run:
         other = Run.__new__(Run)
         other.scenario, other.until, other._own, other._ends = self.scenario, self.until, self._own, self._ends
         other._latest, other._next = self._latest, self._next
-        other.overtime, other._struck = self.overtime, self._struck
+        other.overtime, other._struck, other._postponed = self.overtime, self._struck, self._postponed
         other.world = self.world.copy()
         return other
 
@@ -106,24 +107,26 @@ class Run:
             return True
         if self.until is not None:
             return False
-        if self._wait_for_scripts():
-            return True
+        busy = self._busy_scripts()
+        if busy:
+            return self._postpone_end(busy)
         if self.overtime or at_rest(self.world):
             return False
         self.overtime = True
         return self.world.step(self.ends_at())
 
-    def _wait_for_scripts(self) -> bool:
-        """Postpone the end for a script that sleeps or is between two commands; False: there is none.
+    def _busy_scripts(self) -> list[Playing]:
+        """The scripts that sleep or are between two commands."""
+        operations = (flight.running.operation for flight in self.world.clock.flights if not flight.parked)
+        return [self.world.scripts[each.index] for each in operations if isinstance(each, RunScript)]
 
-        Its shell ends a script that loops forever.
-        """
-        world = self.world
-        operations = (flight.running.operation for flight in world.clock.flights if not flight.parked)
-        asks = [world.scripts[each.index].ask for each in operations if isinstance(each, RunScript)]
-        if not asks or self._ends is None:
+    def _postpone_end(self, busy: list[Playing]) -> bool:
+        """Give scripts more time. False: they were in the same state when time ran out before, so they poll in vain."""
+        state = tuple(each.machine.key() for each in busy)
+        if state in self._postponed or self._ends is None:
             return False
-        longest = max(PATIENCE, *(ask.length if isinstance(ask, Pause) else 0 for ask in asks))
+        self._postponed += (state,)
+        longest = max(PATIENCE, *(each.ask.length if isinstance(each.ask, Pause) else 0 for each in busy))
         self._ends, self.overtime = (self._ends[0], self._ends[1] + longest + PATIENCE * self.overtime), False
         return True
 

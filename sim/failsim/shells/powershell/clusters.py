@@ -245,7 +245,8 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: F
         shell.complain(_failure("ClusterCommandFailed", answer.output or answer.error), stage.action)
         return
     things = [handed(thing) for thing in answer.things]
-    if shell.surroundings.registry is None:
+    whole = shell.surroundings.registry is None
+    if whole:
         for thing in things:
             thing.put(members.WHOLE, True)
     if only is not None:
@@ -258,7 +259,7 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: F
         here = [thing for thing in things if matches(text_of(thing)) or text_of(thing).lower() == pattern.lower()]
         found += here
         if noun == "ClusterParameter":
-            if not here or has_wildcards(pattern):  # no scenario is known to list all parameters
+            if (not here or has_wildcards(pattern)) and not whole:  # a scenario need not list all parameters
                 why = Reason("depends on resource parameters that the scenario does not list", _LIST_PARAMETER)
                 found.append(Unknown(why))
         elif not here and CORE_OBJECTS.get(pattern.lower()) == _NOUNS[noun]:

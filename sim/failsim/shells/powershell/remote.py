@@ -238,7 +238,8 @@ CMDLETS = (
     *(
         cmdlet(
             name,
-            "ComputerName|CN|TargetName Count Delay Port InformationLevel TimeoutSeconds BufferSize Credential Authentication",
+            "ComputerName|CN|TargetName Count Delay Port InformationLevel TimeoutSeconds "
+            "BufferSize Credential Authentication",
             "Quiet UseSSL",
             "ComputerName",
         )
