@@ -28,7 +28,6 @@ class Code(StrEnum):
     INVALID = "invalid"
     NOT_MODELLED = "not-modelled"  # a valid command that would succeed on Windows
     OTHER_HIVE = "other-hive"  # a key outside HKEY_LOCAL_MACHINE
-    OTHER_CLUSTER = "other-cluster"
     UNKNOWN_NAME = "unknown-name"  # of a node, a group or a resource
     CORE_OBJECT = "core-object"  # a group or resource that every cluster has, but the scenario does not list
     UNCLUSTERED_SERVICE = "unclustered-service"  # a service that certainly belongs to no resource

@@ -314,9 +314,7 @@ def change(shell: Shell, stage: Stage, given: dict[str, Any], *, writes: bool = 
     try:
         request = _request(stage.does, given, shell.surroundings.names)
     except CommandError as error:
-        quiet = shell.preference(stage.action) in ("silentlycontinue", "ignore")
-        if not quiet or error.code is not Code.UNKNOWN_NAME or has_wildcards(text):
-            pass_over(shell, stage.call.text, error.problem, stage.call.line)
+        pass_over(shell, stage.call.text, error.problem, stage.call.line)
         shell.complain(_failure("ClusterObjectNotFound", f"{stage.does}: {error.problem}"), stage.action, shown=True)
         return
     enter(shell, stage, _command(text, request, given), writes=writes)

@@ -1,8 +1,9 @@
 """All cmdlets that are known, by what they do with an object that comes to them, and when no more come.
 
 Each module has those of its subject: `objects`, `saying`, `variables`, `remote` the language's own, `provider` and
-`paths` the registry's, `clusters` the cluster's. Here are those that only show, log or keep something, and those that
-look at what is not simulated. `programs` has what is no cmdlet.
+`paths` the registry's, `clusters`, `services` and `computers` the cluster's.
+Here are those that only show, log or keep something, and those that look at what is not simulated.
+`programs` has what is no cmdlet.
 
 Sources:  the pages of the cmdlets of Microsoft.PowerShell.Core, Utility and Management.
 """
@@ -17,6 +18,7 @@ from failsim.scenario.harmless_cmdlets import LOOKING, QUIET
 from failsim.scenario.side_effects import how_to_declare, is_harmless, may_change
 from failsim.shells.powershell import (
     clusters,
+    computers,
     dotnet,
     evaluated,
     files,
@@ -29,6 +31,7 @@ from failsim.shells.powershell import (
     provider,
     remote,
     saying,
+    services,
     showing,
     texts,
     validating,
@@ -42,13 +45,7 @@ from failsim.shells.reasons import Reason
 
 __all__ = ["BEGIN", "CMDLETS", "FINISH", "LOOKING", "NOT_FOLLOWED", "OWN_BINDING", "QUIET", "TAKE", "THEN"]
 
-NOT_FOLLOWED = {
-    **{known.name: "Exclude Include Filter" for known in provider.CMDLETS},
-    "Get-ChildItem": "Exclude Depth",
-    "Split-Path": "LeafBase Extension IsAbsolute",
-    "Set-Service": "ComputerName",
-}
-"""Parameters that change what a cmdlet does and are not modelled: with one of them, what it does is not known."""
+NOT_FOLLOWED = {"Split-Path": "LeafBase Extension IsAbsolute"}
 
 OWN_BINDING = frozenset({"Where-Object", "Write-Output", "Write-Host", *QUIET, *LOOKING})
 """Cmdlets that take their arguments as they come."""
@@ -70,6 +67,8 @@ CMDLETS: dict[str, Cmdlet] = {
         *provider.CMDLETS,
         *paths.CMDLETS,
         *clusters.CMDLETS,
+        *services.CMDLETS,
+        *computers.CMDLETS,
     )
 }
 
@@ -123,6 +122,8 @@ TAKE: dict[str, Take] = {
     **provider.TAKE,
     **paths.TAKE,
     **clusters.TAKE,
+    **services.TAKE,
+    **computers.TAKE,
 }
 TAKE |= {name: partial(_if_allowed, TAKE[name]) for name in (*QUIET, *LOOKING) if may_change(name)}
 FINISH = {**objects.FINISH, **ordering.FINISH, **files.FINISH, **texts.FINISH, **showing.FINISH}
@@ -140,6 +141,7 @@ THEN: dict[str, Callable[..., None]] = {
     **dotnet.THEN,
     **provider.THEN,
     **clusters.THEN,
+    **services.THEN,
     **programs.THEN,
     **remote.THEN,
     **validating.THEN,

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.machine import Look
-from failsim.shells.powershell import computers, jobs, services
+from failsim.shells.powershell import jobs
 from failsim.shells.powershell.binding import arguments, cmdlet
 from failsim.shells.powershell.compiling import Code
 from failsim.shells.powershell.frames import Pipe, Process, Run, Scope, Stage, Then, copied
@@ -229,8 +229,6 @@ def _error_then(shell: Shell, record: Thing) -> None:
 
 
 CMDLETS = (
-    *computers.CMDLETS,
-    *services.CMDLETS,
     cmdlet(
         "Enter-PSSession", "ComputerName Session Credential Name Port", "UseSSL EnableNetworkAccess", "ComputerName"
     ),
@@ -261,8 +259,6 @@ CMDLETS = (
 )
 _TESTS = ("Test-Connection", "Test-NetConnection", "Test-WSMan")
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
-    **computers.TAKE,
-    **services.TAKE,
     "Invoke-Command": invoke,
     "New-PSSession": session,
     "Enter-PSSession": enter,
@@ -272,7 +268,6 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     **dict.fromkeys(_TESTS, test),
 }
 THEN: dict[str, Callable[..., None]] = {
-    **services.THEN,
     "remote": _remote_then,
     "remote error": _error_then,
     "tested node": _tested_then,
