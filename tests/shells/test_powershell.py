@@ -385,7 +385,10 @@ def test_the_collectors_script_is_followed_to_its_end(tmp_path: Path) -> None:
     ("text", "fates"),
     [
         ("Add-ClusterGroup New\nAdd-ClusterResource R New 'Generic Service'\nStop-ClusterGroup New", ["kept"] * 6),
-        ("Add-ClusterGenericServiceRole Mail -Name M -CheckpointKey SOFTWARE\\X\nStop-ClusterGroup M", ["kept"] * 7),
+        (
+            "Add-ClusterGenericServiceRole M -ServiceName Mail -CheckpointKey SOFTWARE\\X\nStop-ClusterGroup M",
+            ["kept"] * 7,
+        ),
         ("Start-Process reg -ArgumentList 'add HKLM\\SOFTWARE\\Contoso\\S /v Port /t REG_DWORD /d 1 /f'", ["kept"]),
         ("Set-Service Spooler -StartupType Manual", ["unprotected"]),
         ("Get-ClusterResource Spooler | Set-ClusterParameter ProbePort -Delete", ["kept"]),
