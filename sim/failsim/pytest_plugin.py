@@ -33,6 +33,12 @@ HEAD = 65536
 ONCE = "failsim ran one schedule"
 """The name under which an item reports that its scenario has other schedules."""
 
+NOTED = "failsim note"
+"""The name under which an item reports a command that was not reached, or an assumption.
+
+They are no Python warnings, which `-W error` would turn into failures.
+"""
+
 UPDATED = "failsim golden verdict"
 """The name under which an item reports the golden verdict that it has written (also from a worker of xdist)."""
 
@@ -188,14 +194,11 @@ class ScenarioItem(pytest.Item):
     def runtest(self) -> None:
         """Run it. Raises OutcomeError."""
         from failsim.api import run  # noqa: PLC0415
-        from failsim.report.account import assumed, not_reached  # noqa: PLC0415
+        from failsim.report.account import notes  # noqa: PLC0415
         from failsim.report.story import golden, story  # noqa: PLC0415
 
         verdict = run(self.scenario)
-        for line in not_reached(verdict.not_reached):
-            self.warn(pytest.PytestWarning(f"{verdict.file}: {line}"))
-        if verdict.assumptions:
-            self.add_report_section("call", "failsim assumptions", "\n".join(assumed(verdict.assumptions)))
+        self.user_properties += [(NOTED, f"{verdict.file}: {line}") for line in notes(verdict)]
         if not verdict.begin.expect.stated and not self.golden.exists():
             said = f"{verdict.file} expects nothing: 'expect:' in it, or --failsim-update, says what must come out"
             self.warn(pytest.PytestWarning(said))
@@ -318,6 +321,8 @@ def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> Non
             f"failsim: {once} of the scenarios leave times or faults open, and one schedule of each was run; "
             "--failsim-check explores all"
         )
+    for line in (value for each in reports for name, value in getattr(each, "user_properties", ()) if name == NOTED):
+        terminalreporter.line(f"failsim: {line}")
     if not config.getoption("failsim_update"):
         return
     passed, failed = (terminalreporter.stats.get(how, []) for how in ("passed", "failed"))

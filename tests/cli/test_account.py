@@ -86,7 +86,7 @@ def test_a_finding_in_the_text_of_call_is_reported_in_the_script():
 
 
 @pytest.mark.ci
-def test_pytest_warns_of_a_command_that_was_not_reached(pytester):
+def test_pytest_names_a_command_that_was_not_reached(pytester):
     pytester.makefile(".yaml", cluster=CLUSTER)
     runbook("a.ps1", f"if ($false) {{ {SET.format(1)} }}", "--scenario", str(pytester.path / "out.yaml"))
     result = pytester.runpytest_inprocess(pytester.path / "out.yaml", "-p", "no:playwright", "-p", "no:xdist")
