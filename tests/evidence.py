@@ -30,6 +30,7 @@ CHECKS = [
     ("six independent readers of hives", "tests/hives"),
     ("every crash of the store, owners at once, planted mistakes, crash states on real files", "tests/crashes"),
     ("live runs on files and on Wine against the simulation, and killed at any moment", "tests/live"),
+    ("scripts with planted losses: in failsim, in real PowerShell, with disabled features", "tests/differential"),
     ("laws", "tests/laws"),
     (
         "everything else",
@@ -40,6 +41,8 @@ CHECKS = [
 
 PRINTED = [
     ("100,000 seeds over the library, and their runs again, whoever makes them", "tests.explore.seeds 100000"),
+    ("exit codes of scripts with planted losses, and of their safe twins", "tests.differential.survey 5000 --pwsh"),
+    ("planted losses when an interpreter feature is disabled", "tests.differential.mutations 100"),
     ("what shrinking leaves of long random failures", "tests.explore.test_shrink 30"),
     ("what the random timelines reach, and differences", "tests.reference.test_reference 12000"),
     ("what following the advice does, by cause", "tests.quality.test_advice 3000"),

@@ -66,6 +66,12 @@ WINE_COMMANDS = sized(30, 60, 100_000)  # cases, evenly spread; there are fewer 
 
 COLLECTED = sized(8, 40, 200)  # clusters that lived, collected by the script, audited and imported
 
+# differential/: pairs of a script with a planted loss and its safe twin
+PLANTED_LOSSES = sized(12, 200, 5_000)
+RARE_FORMS = sized(12, 100, 2_000)  # with rare forms as likely as common ones
+IN_PWSH = sized(6, 60, 1_000, few=6)  # run in real PowerShell as well
+MUTATED = sized(4, 8, 100, few=4)  # under each mutation of an interpreter
+
 # crashes/, live/
 CRASHES_TWICE = sized(0, 2, 100)  # scripts of the store in which a second crash follows the first
 PLANTED = sized(4, 4, 1)  # every so many-th mistake that is planted in the store

@@ -1,0 +1,143 @@
+"""Break one feature of an interpreter on purpose, so that the construct silently does nothing.
+
+A mutation is named `FEATURE: what it does`, where `#FEATURE` tags the forms that depend on it.
+`python -m tests.differential.mutations COUNT` prints what becomes of COUNT planted losses under each.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import cache
+from itertools import count, islice
+from typing import Any
+from unittest.mock import patch
+
+from failsim.shells.batch import commands as batch_commands
+from failsim.shells.batch import loops
+from failsim.shells.powershell import functions, methods
+from failsim.shells.powershell.cmdlets import TAKE
+from failsim.shells.powershell.compiling import Part
+from failsim.shells.powershell.running import Running
+from failsim.shells.powershell.steps import STEPS
+from failsim.shells.powershell.values import Block
+
+from tests.differential.forms import WEIGHTS, forms
+from tests.differential.generator import MAIN, Pair, generate
+from tests.differential.traces import simulate
+
+
+def _nothing(*_: Any) -> None:
+    return None
+
+
+def _replaced(
+    owner: Any, name: str, when: Callable[..., Any] = lambda *_: True, by: Callable[..., Any] = _nothing
+) -> Any:
+    """A patch that calls `by` instead of a function, for the arguments that `when` accepts."""
+    real = getattr(owner, name)
+    return patch.object(owner, name, lambda *given: by(*given) if when(*given) else real(*given))
+
+
+def _rewritten(name: str, rewrite: Callable[..., tuple[Any, ...]]) -> Any:
+    """A patch that compiles a statement from other parts than those that were written."""
+    real = getattr(Part, name)
+    return patch.object(Part, name, lambda part, at, *parts: real(part, at, *rewrite(*parts)))
+
+
+def _drop_method(_: Any, frame: Any, arguments: int, *__: Any) -> None:
+    frame.values[-arguments - 2 :] = [None]
+
+
+def _is_function(stage: Any) -> bool:
+    return isinstance(stage.call.name, str) and not stage.call.name.lower().endswith(".ps1")
+
+
+MUTATIONS: dict[str, Any] = {
+    "pipeline: not compiled": _replaced(Part, "_pipeline", lambda _, __, elements: len(elements) > 1),
+    "pipeline: passes no objects on": _replaced(Running, "_feed", by=lambda shell, _: shell.frames.pop()),
+    "if: not compiled": _replaced(Part, "_if"),
+    "foreach: not compiled": _replaced(Part, "_foreach"),
+    "foreach: empty body": _rewritten("_foreach", lambda label, name, over, _: (label, name, over, [])),
+    "for: not compiled": _replaced(Part, "_for"),
+    "while: not compiled": _replaced(Part, "_while"),
+    "do: not compiled": _replaced(Part, "_do"),
+    "switch: not compiled": _replaced(Part, "_switch"),
+    "switch: no clauses": _rewritten("_switch", lambda label, flags, over, _: (label, flags, over, [])),
+    "try: not compiled": _replaced(Part, "_try"),
+    "catch: empty handlers": _rewritten(
+        "_try", lambda body, catches, final: (body, [(kinds, []) for kinds, _ in catches], final)
+    ),
+    "finally: not compiled": _rewritten("_try", lambda body, catches, _: (body, catches, None)),
+    "trap: handler not run": patch.dict(STEPS, {"trap": lambda _, frame, __: frame.values.pop()}),
+    "named-blocks: not compiled": _replaced(Part, "section"),
+    "named-blocks: not run": patch.dict(STEPS, {"section": _nothing}),
+    "subexpression: is null": _replaced(
+        Part, "value", lambda _, node: node[0] in ("sub", "many"), lambda part, node: part.step(node[1], "push", None)
+    ),
+    "function: not run": _replaced(functions, "take", lambda _, stage, __: _is_function(stage)),
+    "script-block: not run": _replaced(functions, "take", lambda _, stage, __: isinstance(stage.call.name, Block)),
+    "called-file: not run": _replaced(functions, "take", lambda _, stage, __: stage.where.whole.source.file),
+    "method: step does nothing": patch.dict(STEPS, {"method": _drop_method}),
+    "method: returns null": _replaced(methods, "method", by=lambda _, frame, *__: frame.values.append(None)),
+    "foreach-object: does nothing": patch.dict(TAKE, {"ForEach-Object": _nothing}),
+    "invoke-command: does nothing": patch.dict(TAKE, {"Invoke-Command": _nothing}),
+    "invoke-expression: does nothing": patch.dict(TAKE, {"Invoke-Expression": _nothing}),
+    "set-itemproperty: does nothing": patch.dict(TAKE, {"Set-ItemProperty": _nothing}),
+    "stop-clusterresource: does nothing": patch.dict(TAKE, {"Stop-ClusterResource": _nothing}),
+    "batch-if: does nothing": _replaced(batch_commands, "decide"),
+    "batch-for: does nothing": _replaced(loops, "begin"),
+    "batch-call: does nothing": patch.dict(batch_commands.INNER, {"call": _nothing}),
+    "batch-goto: does nothing": patch.dict(batch_commands.INNER, {"goto": _nothing}),
+}
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """`affected`: the scripts whose trace the mutation changed. `passed`: those that exit 0 under it."""
+
+    affected: list[Pair]
+    passed: list[Pair]
+
+
+@cache
+def _mixed(seed: int) -> Pair:
+    return generate(seed, uniform=True)
+
+
+def using(feature: str, number: int) -> list[Pair]:
+    """Pairs that use a feature. All other forms are common ones, which would not make a script inconclusive anyway."""
+    every = [form for shell in MAIN for form in forms(shell)]
+    tagged = {form for form in every if feature in form.tagged("#")}
+    assert tagged, f"no form is tagged #{feature}"
+    only = {form.name for form in every if form in tagged or form.weight == WEIGHTS["common"]}
+    pairs = (generate(seed, uniform=True, only=only) for seed in count() if tagged.intersection(_mixed(seed).forms))
+    return list(islice((pair for pair in pairs if tagged.intersection(pair.forms)), number))
+
+
+def mutate(name: str, number: int) -> Outcome:
+    """Check scripts that use the feature and lose an edit, with and without the mutation."""
+    pairs = using(name.partition(":")[0], number)
+    before = [simulate(pair.losing) for pair in pairs]
+    with MUTATIONS[name]:
+        after = [simulate(pair.losing) for pair in pairs]
+    return Outcome(
+        [pair for pair, old, new in zip(pairs, before, after, strict=True) if old.trace != new.trace],
+        [pair for pair, new in zip(pairs, after, strict=True) if new.exit_code == 0],
+    )
+
+
+def main(number: int) -> int:
+    """Print a row for each mutation; return 1 if one of them leads to a wrong pass."""
+    print(f"{'mutation':38}{'scripts':>8}{'affected':>10}{'exit 0':>8}")
+    wrong = 0
+    for name in MUTATIONS:
+        outcome = mutate(name, number)
+        wrong += len(outcome.passed)
+        print(f"{name:38}{number:8}{len(outcome.affected):10}{len(outcome.passed):8}", flush=True)
+    return int(wrong > 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main(int(sys.argv[1])))

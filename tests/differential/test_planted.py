@@ -1,0 +1,37 @@
+"""No script with a planted loss exits 0, and most safe scripts do."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests import sizes
+from tests.differential.generator import each_form, generate
+from tests.differential.survey import TWINS_THAT_PASS, Result, explain
+
+
+def faults(results: list[Result]) -> str:
+    """All wrong answers, with their scripts."""
+    return "\n".join(explain(each.pair, each.fault) for each in results if each.fault)
+
+
+def test_a_seed_always_gives_the_same_pair() -> None:
+    assert generate(7) == generate(7) != generate(8)
+
+
+def test_no_planted_loss_passes_and_most_twins_do() -> None:
+    results = [Result.of(generate(seed)) for seed in range(sizes.PLANTED_LOSSES)]
+    assert not faults(results)
+    passing = sum(each.twin.exit_code == 0 for each in results) / len(results)
+    assert passing >= (
+        TWINS_THAT_PASS if len(results) >= 100 else 0.5
+    )  # a small sample is too noisy for the real limit
+
+
+@pytest.mark.ci
+def test_no_planted_loss_passes_when_rare_forms_are_common() -> None:
+    assert not faults([Result.of(generate(seed, uniform=True)) for seed in range(sizes.RARE_FORMS)])
+
+
+@pytest.mark.ci
+def test_no_form_hides_a_loss() -> None:
+    assert not faults([Result.of(pair) for pair in each_form().values()])
