@@ -136,6 +136,7 @@ def test_a_write_to_a_key_of_windows_is_judged_on_an_assumption(text: str) -> No
         (r"[pscustomobject]@{Path='APP'; Name='Port'; Value=5} | Set-ItemProperty", "a.ps1"),
         (r"[Microsoft.Win32.Registry]::SetValue('HKEY_CLASSES_ROOT\X', 'A', 1)", "a.ps1"),
         (r"[Microsoft.Win32.Registry]::LocalMachine.OpenSubKey('SOFTWARE\Contoso', 1).DeleteValue('A', 0)", "a.ps1"),
+        (r"Rename-Item HKLM:\ x", "a.ps1"),
         (r"if (Test-Path IIS:\Sites\Shop) { Set-ItemProperty APP Port 1 }", "a.ps1"),
         (r"cd Cert:\LocalMachine\My; if (Test-Path AA11) { Set-ItemProperty APP Port 1 }", "a.ps1"),
         (r"if (Get-ChildItem .\patches) { Set-ItemProperty APP Port 1 }", "a.ps1"),

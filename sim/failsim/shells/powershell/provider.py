@@ -466,6 +466,8 @@ def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing
     if missing is not None and _tolerates(shell, stage, key):
         shell.complain(missing, stage.action)
         return
+    if not key.names and stage.does in ("Rename-Item", "Copy-Item", "Move-Item"):
+        raise Unclear(Unknown("depends on HKLM:\\ itself as the item, which is not modelled"))
     given, at = stage.given, target(key)
     request: Request | None = None
     match stage.does:
