@@ -12,12 +12,14 @@ from functools import cache
 from typing import Any, get_args, get_type_hints
 
 import msgspec
-from failsim.history.expect import Expect
 from failsim.history.lines import plain_tree, tree_of
 from failsim.registry import KeyPath, KeyTree
 from failsim.scenario.document import ScenarioError
 from failsim.scenario.loader import loads
 from failsim.scenario.model import Scenario
+
+RELEASED = {"ClusterPlan": 13, "Command": 3, "Expect": 5, "Script": 7}
+"""Types that have gained fields, with how many they had: a scenario that uses no new field keeps its token."""
 
 
 class PackedError(ValueError):
@@ -74,11 +76,24 @@ def _packed(value: Any) -> Any:
             return ["set", *sorted(_packed(each) for each in value)]
         case msgspec.Struct():
             assert _types().get(type(value).__name__) is type(value), f"{type(value).__name__} is no type of a scenario"
-            fields = msgspec.structs.astuple(value)
-            if isinstance(value, Expect) and value.changes is None:  # a later addition: other tokens keep their bytes
-                fields = fields[:-1]
-            return ["of", type(value).__name__, *map(_packed, fields)]
+            return ["of", type(value).__name__, *map(_packed, _fields(value))]
     raise TypeError(f"a scenario does not hold {value!r}")
+
+
+def _fields(value: msgspec.Struct) -> list[Any]:
+    """The values of its fields, without later additions at the end that have their default."""
+    found = list(msgspec.structs.astuple(value))
+    for default in reversed(_added_defaults(type(value))):
+        if found[-1] != default:
+            break
+        found.pop()
+    return found
+
+
+@cache
+def _added_defaults(kind: type[msgspec.Struct]) -> list[Any]:
+    added = msgspec.structs.fields(kind)[RELEASED[kind.__name__] :] if kind.__name__ in RELEASED else ()
+    return [each.default if each.default_factory is msgspec.NODEFAULT else each.default_factory() for each in added]
 
 
 def _unpacked(value: Any) -> Any:
