@@ -27,3 +27,7 @@ registry:
 steps:
   - at: 1s
     do: Get-ClusterGroup
+expect:
+  resources:
+    Billing Service: {state: Online, node: NODE1}
+    Reports Service: {state: Online, node: NODE2}
