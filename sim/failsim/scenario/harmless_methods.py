@@ -38,10 +38,16 @@ OBJECTS = {
     "Text.ASCIIEncoding": ALL,
     "Text.UnicodeEncoding": ALL,
     "Random": ALL,
+    "Diagnostics.ProcessStartInfo": ALL,
+    "DirectoryServices.DirectorySearcher": "findall findone dispose",
+    "Windows.Forms.OpenFileDialog": "showdialog dispose",
+    "Windows.Forms.FolderBrowserDialog": "showdialog dispose",
+    **{f"Security.Cryptography.{name}CryptoServiceProvider": ALL for name in ("MD5", "SHA1", "SHA256", "RNG")},
     "Diagnostics.Stopwatch": ALL,
     "Data.DataSet": ALL,
     "Data.DataTable": ALL,
     "Data.SqlClient.SqlConnection": "open close dispose createcommand changedatabase",
+    "Data.SqlClient.SqlParameter": ALL,
     "Data.SqlClient.SqlCommand": "dispose",
     "Data.SqlClient.SqlDataAdapter": "dispose",
     "Data.SqlClient.SqlConnectionStringBuilder": ALL,
@@ -60,7 +66,13 @@ _STATIC = frozenset(
         *("datetime", "timespan", "timezoneinfo", "guid", "version", "uri", "net.ipaddress", "ipaddress", "net.dns"),
         *("io.path", "text.encoding", "console", "gc", "web.httputility", "net.webutility"),
         *("security.principal.windowsidentity", "management.managementdatetimeconverter"),
-        *("diagnostics.fileversioninfo", "globalization.cultureinfo"),
+        *(
+            "array",
+            "windows.forms.messagebox",
+            "windows.messagebox",
+            "diagnostics.fileversioninfo",
+            "globalization.cultureinfo",
+        ),
     ]
 )
 """Types whose static methods all change nothing."""
@@ -68,6 +80,10 @@ _SOME_STATIC = {
     "environment": ("get", "expand"),
     "runtime.interopservices.marshal": ("securestringto", "ptrtostring", "zerofree", "releasecomobject"),
     "diagnostics.process": ("get",),
+    "net.networkinformation.networkinterface": ("get",),
+    "net.networkinformation.ipglobalproperties": ("get",),
+    "directoryservices.activedirectory.domain": ("get",),
+    "directoryservices.activedirectory.forest": ("get",),
     "diagnostics.eventlog": ("get", "exists", "sourceexists", "writeentry", "createeventsource"),
     "reflection.assembly": ("load", "get"),
 }

@@ -42,9 +42,9 @@ def _host(_: Any) -> Thing:
     return Thing(f"{_SPACE}.Internal.Host.InternalHost", said, "$Host")
 
 
-def _invocation(shell: Any) -> Thing:
-    """`$MyInvocation` of the innermost function, block or script."""
-    stage, path = shell.called(), f"{FOLDER}\\change.ps1"
+def invocation(shell: Any, scope: Any = None) -> Thing:
+    """`$MyInvocation` of the function, block or script that a scope belongs to; by default, the current scope."""
+    stage, path = shell.called(scope or shell.run_frame().scope), f"{FOLDER}\\change.ps1"
     typed = path if stage is None else stage.call.name if isinstance(stage.call.name, str) else ""
     name = ntpath.basename(typed)
     source = None if stage is None else stage.where.whole.source
@@ -93,7 +93,7 @@ AUTOMATIC: dict[str, Callable[[Any], Any]] = {
     "pshome": lambda _: "C:\\Windows\\System32\\WindowsPowerShell\\v1.0",
     **{name.lower(): _not_known(name) for name in ("PSCulture", "PSUICulture", "Profile", "ShellId", "StackTrace")},
     **{name: _not_known(name) for name in ("foreach", "switch")},
-    "myinvocation": _invocation,
+    "myinvocation": invocation,
     "psboundparameters": lambda _: Table(generic=True),
     "pscmdlet": lambda _: Thing(values.CMDLET, (), values.CMDLET),
     "whatifpreference": lambda _: False,

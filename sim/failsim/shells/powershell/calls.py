@@ -87,6 +87,8 @@ def _called(of: Any, name: str, given: list[Any]) -> Any:
         return Unknown(f"depends on how a {values.type_name(of)} is formatted") if given else text_of(of)
     if isinstance(of, list):
         return _call_each(of, name, given)
+    if low in harmless_methods.ON_ANY_OBJECT and not isinstance(of, Thing | Table):
+        return Unknown(f"depends on {name}() of a {values.type_name(of)}, which is not modelled")
     raise _no_method(of, name)
 
 

@@ -269,7 +269,7 @@ def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> No
         evidence.miss(point, f"it fails: {trouble.text}")
         raise
     evidence.execute(point)
-    for block in (each for each in given if isinstance(each, Block) and of == []):
+    for block in (each for each in given if isinstance(each, Block) and of in ([], None)):
         shell.evidence_of(block.code.whole.source).miss(block.code.whole.points, "its collection is empty")
 
 

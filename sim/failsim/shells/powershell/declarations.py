@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 
+from failsim.scenario.harmless_methods import OBJECTS
 from failsim.shells.powershell.enumerations import KNOWN
 from failsim.shells.powershell.expressions import Expressions, has_calls
 from failsim.shells.powershell.scanning import BREAKS, SEPARATORS, VARIABLE, Node, unsupported
@@ -22,6 +23,7 @@ _RESOURCE = re.compile(
 
 _TYPES = (
     *KNOWN,
+    *(f"System.{name}" for name in OBJECTS),
     *("Microsoft.Win32.Registry", "Microsoft.Win32.RegistryKey", "System.IO.Path", "System.IO.File"),
     *("System.IO.Directory", "System.Security.Principal.WindowsIdentity", "System.Security.Principal.WindowsPrincipal"),
 )

@@ -22,7 +22,8 @@ from msgspec.structs import replace
 def start(shell: Shell, stage: Stage, text: str) -> None:
     """Start a program, which reads what came through the pipe."""
     line = stage.call.line
-    inputs = replace(shell.surroundings.inputs, arguments=(), call="")
+    known = {name: value for name, value in shell.process.environment.items() if type(value) is str}
+    inputs = replace(shell.surroundings.inputs, arguments=(), call="", environment=known)
     machine = Batch("", replace(shell.surroundings, node=shell.here, inputs=inputs), typed=True, line=line)
     machine.answered = answers(shell, stage)
     machine.disks = shell.disks
@@ -39,7 +40,8 @@ def go_on(shell: Shell, stage: Stage, machine: Batch, begun: bool) -> None:
     asked = machine.resume(shell.answer if begun else None)
     shell.disks = machine.disks
     if isinstance(asked, End):
-        shell.prove()
+        if asked.accounted:
+            shell.prove()
         _ended(shell, stage, machine)
         return
     asked = nested(asked, stage.call.location)

@@ -58,12 +58,12 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
         return
     if isinstance(of, Block) and low in ("invoke", "invokereturnasis"):
         _invoke(shell, frame, "value", of, given)
-    elif isinstance(of, list) and low in ("where", "foreach") and given and isinstance(given[0], Block):
+    elif not static and low in ("where", "foreach") and given and isinstance(given[0], Block):
         if len(given) > 1:
             raise Trouble("NotFollowed", f"{name}() with more than a block is not followed")
         if isinstance(of, Growing) and of.of and low == "foreach":
             raise Trouble("NotFollowed", "ForEach() of a generic List is not supported")
-        _invoke(shell, frame, low, given[0], list(of))
+        _invoke(shell, frame, low, given[0], [] if of is None else each(of))
     elif kind == "threading.thread" and low == "sleep" and len(given) == 1:
         length = given[0].length if isinstance(given[0], Span) else convert("int", given[0]) * 1000
         if length < 0:
@@ -122,7 +122,8 @@ def _of_thing(shell: Shell, of: Thing, name: str, given: list[Any], text: str) -
         if name.lower() != "start":  # from now on, the elapsed time is not modelled
             of.members = opaque.thing(of.kind).members
         return NOTHING
-    programs.pass_over(shell, text, f"what {name}() of {of.kind} does is not followed")
+    if name.lower() not in harmless_methods.ON_ANY_OBJECT:
+        programs.pass_over(shell, text, f"what {name}() of {of.kind} does is not followed")
     return Unknown(f"depends on {name}() of {of.kind}, which is not modelled")
 
 

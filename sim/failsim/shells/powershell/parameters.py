@@ -10,7 +10,17 @@ from typing import Any, NamedTuple
 from failsim.shells.powershell.compiling import Code, Parameter
 from failsim.shells.powershell.frames import Scope
 from failsim.shells.powershell.parameter_sets import belongs, possible_sets
-from failsim.shells.powershell.values import NOTHING, Array, Reference, Switch, Trouble, Unknown, convert, text_of
+from failsim.shells.powershell.values import (
+    NOTHING,
+    Array,
+    Reference,
+    Switch,
+    Trouble,
+    Unclear,
+    Unknown,
+    convert,
+    text_of,
+)
 
 
 class Typed(NamedTuple):
@@ -27,8 +37,11 @@ class Extra(NamedTuple):
 
 
 def converted(kind: str, value: Any) -> Any:
-    """The value in a type. Raises Trouble."""
-    return convert(kind, None if value is NOTHING else value)
+    """The value in a type; an unknown value is assumed to fit. Raises Trouble."""
+    try:
+        return convert(kind, None if value is NOTHING else value)
+    except Unclear as unclear:
+        return Unknown(unclear.value.why, value.begins if type(value) is Unknown else "")
 
 
 def refused(why: str) -> Trouble:

@@ -175,9 +175,16 @@ class Running(Shell):
     def _meet_unclear(self, unknown: Unknown) -> None:
         """A command is to begin, or the script to jump, by something that is not known."""
         why = prefixed("what it does", unknown.why)
-        self.pass_over(self.line(), self._typed() or f"line {self.line()}", why)
+        self.pass_over(self.line(), self._typed() or self._assignment() or f"line {self.line()}", why)
         if type(self.frames[-1]) is Then and type(self.frames[-2]) is Pipe:
             self.abandon(self.frames.pop(-2), Cause(why, known=False))
+
+    def _assignment(self) -> str:
+        """The assignment to a property or an element that runs now; empty if it is none."""
+        frame = self.frames[-1] if self.frames else None
+        if type(frame) is not Run or frame.code.steps[frame.at - 1][0] not in ("set member", "set index"):
+            return ""
+        return changes.written(frame.code.whole.source, ("assign", frame.code.offsets[frame.at - 1]))
 
     def _feed(self, feed: Feed) -> None:
         stage = feed.to

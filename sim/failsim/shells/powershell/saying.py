@@ -9,7 +9,8 @@ import re
 from collections.abc import Callable
 from typing import Any
 
-from failsim.shells.machine import Clock, Pause
+from failsim.history.account import Entry, Status
+from failsim.shells.machine import Clock, Note, Pause
 from failsim.shells.powershell import dates, opaque, operators, programs
 from failsim.shells.powershell.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, cmdlet
 from failsim.shells.powershell.frames import Pipe, Stage, Then
@@ -202,6 +203,9 @@ def _read_host(shell: Shell, stage: Stage, _: Any) -> None:
         shell.write([""], stage.out)
         return
     shell.write(["Y"], stage.out)
+    if stage.out is not None:
+        entry = Entry(Status.ASSUMED, stage.call.location, stage.call.text, "the user is assumed to answer 'Y'")
+        shell.frames.append(Then("nothing", [], Note(entry)))
 
 
 CMDLETS = (

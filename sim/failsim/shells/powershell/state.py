@@ -18,7 +18,7 @@ from failsim.history.account import Location
 from failsim.shells.disks import Disks
 from failsim.shells.machine import Answer, Ask, End, Note, PassOver, Say
 from failsim.shells.powershell import values
-from failsim.shells.powershell.automatic import AUTOMATIC, READ_ONLY, environment
+from failsim.shells.powershell.automatic import AUTOMATIC, READ_ONLY, environment, invocation
 from failsim.shells.powershell.compiling import Code, Compiler
 from failsim.shells.powershell.evidence import Cause, Evidence
 from failsim.shells.powershell.frames import Feed, Pipe, Process, Run, Scope, Stage, Then
@@ -197,10 +197,9 @@ class Shell:
         """The commands of all pipelines that run, the outermost first."""
         return (stage for frame in self.frames if type(frame) is Pipe for stage in frame.stages)
 
-    def called(self) -> Stage | None:
-        """The innermost call of a function, block or script in whose scope the current code runs."""
+    def called(self, scope: Scope | None) -> Stage | None:
+        """The innermost call of a function, block or script to which a scope belongs."""
         stages = [stage for stage in self._stages() if stage.scope is not None]
-        scope: Scope | None = self.run_frame().scope
         while scope is not None and not any(stage.scope is scope for stage in stages):
             scope = scope.outer
         return next((stage for stage in reversed(stages) if stage.scope is scope), None)
@@ -483,7 +482,7 @@ class Shell:
             return holder.variables[plain]
         found = AUTOMATIC.get(plain)
         if found is not None:
-            return found(self)
+            return invocation(self, scope) if found is invocation else found(self)
         left = scope.root.variables.get(f"using:{plain}")
         if left is None or plain in ("_", "matches", "input", "args"):
             return None
@@ -505,7 +504,7 @@ class Shell:
         scope, (space, colon, plain) = scope or self.run_frame().scope, name.lower().partition(":")
         if colon:
             if space == "env":
-                self.process.environment[plain] = None if value is None else values.text_of(value)
+                self.process.environment[plain] = None if value is None else converted("string", value)
                 return value
             if space in ("script", "global"):
                 scope = scope.root
