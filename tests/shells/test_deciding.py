@@ -1,7 +1,8 @@
-"""What scripts decide by, beside PowerShell's own answers (`deciding.jsonl`: model-written, run in 7.6.6 on Linux).
+"""failsim gives PowerShell's own output, or says that it does not know. It never differs silently.
 
-`here`: failsim gives the `same` output, has `said` that it does not know, or `differs` without a word: a known fault.
-`python -m tests.shells.test_deciding` counts them and prints those.
+`deciding.jsonl` (what scripts decide by) and `library.jsonl` (operators, methods and cmdlets) hold model-written
+scripts with their output in PowerShell 7.6 on Linux. `here` is `same` where failsim must give that output, and `said`
+where it may report an unknown instead. `python -m tests.shells.test_deciding` prints the counts and any differences.
 """
 
 import json
@@ -15,7 +16,10 @@ from failsim.shells.surroundings import SyntaxProblem
 
 from tests.shells.alone import Alone
 
-CASES = [json.loads(line) for line in Path(__file__).with_name("deciding.jsonl").read_text("utf-8").splitlines()]
+FILES = {
+    name: [json.loads(line) for line in Path(__file__).with_name(name).read_text("utf-8").splitlines()]
+    for name in ("deciding.jsonl", "library.jsonl")
+}
 
 
 def compared(case):
@@ -29,10 +33,13 @@ def compared(case):
     return "same" if output == case["output"] else "differs"
 
 
-@pytest.mark.parametrize(("here", "right"), [("same", {"same"}), ("said", {"same", "said"})])
-def test_it_gives_powershells_answer_or_says_that_it_does_not_know(here, right):
-    assert [case["text"] for case in CASES if case["here"] == here and compared(case) not in right] == []
+@pytest.mark.parametrize("name", FILES)
+def test_it_gives_powershells_answer_or_says_that_it_does_not_know(name):
+    allowed = {"same": {"same"}, "said": {"same", "said"}}
+    assert [case["text"] for case in FILES[name] if compared(case) not in allowed[case["here"]]] == []
 
 
 if __name__ == "__main__":
-    print(*(case["text"] for case in CASES if compared(case) == "differs"), Counter(map(compared, CASES)), sep="\n")
+    for name, cases in FILES.items():
+        print(*(case["text"] for case in cases if compared(case) == "differs"), sep="\n")
+        print(name, Counter(map(compared, cases)))

@@ -92,13 +92,14 @@ def _set_member(shell: Shell, frame: Run) -> None:
         of.put(key, value)
         return
     name = values.text_of(key)
-    members.put(of, name, value)
     if clusters.sets(of, name):
-        clusters.set_property(
-            shell, of, name, value, f"({of.kind.rpartition('.')[2]} {values.text_of(of)}).{name} = {value}"
+        shown = (
+            "..." if type(value) is Unknown else value if isinstance(value, str | int | None) else values.within(value)
         )
-    elif isinstance(of, Thing) and of.kind.startswith(clusters.SPACE) and name.lower() != "description":
-        shell.pass_over(shell.line(), f"({values.text_of(of)}).{name} = ...", f"the property {name} is not modelled")
+        text = f"({of.kind.rpartition('.')[2]} {values.text_of(of)}).{name} = {shown}"
+        clusters.set_property(shell, of, name, value, text)
+    else:
+        members.put(of, name, value)
 
 
 def _set_index(_: Shell, frame: Run) -> None:

@@ -170,22 +170,6 @@ def _configure(shell: Shell, stage: Stage, _: Any) -> None:
     pass_over(shell, stage.call.text, f"what a configuration sets is not followed; write {right}", stage.call.line)
 
 
-_STARTS = {"automatic": "auto", "automaticdelayedstart": "delayed-auto", "manual": "demand", "disabled": "disabled"}
-
-
-def _set_service(shell: Shell, stage: Stage, item: Any) -> None:
-    """`Set-Service NAME -StartupType Manual -Status Stopped`: as `sc` does it."""
-    given = stage.given
-    kind, status = text_of(given.get("StartupType")).lower(), text_of(given.get("Status")).lower()
-    for name in reversed(each(given["Name"]) if given.get("Name") is not None else [item]):
-        if status:
-            verb = "start" if status == "running" else "stop"
-            shell.frames.append(Then("program", [stage, ["net", verb, text_of(name)]]))  # unlike sc, it waits
-        if kind:
-            words = ["sc", "config", text_of(name), "start=", _STARTS.get(kind, kind)]
-            shell.frames.append(Then("program", [stage, words]))
-
-
 CMDLETS = (
     cmdlet(
         "Start-Process",
@@ -197,12 +181,10 @@ CMDLETS = (
     cmdlet(
         "Start-DscConfiguration", "Path ComputerName CimSession Credential JobName", "Wait Force UseExisting", "Path"
     ),
-    cmdlet("Set-Service", "Name StartupType Status DisplayName Description ComputerName", "PassThru", "Name"),
 )
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     "Start-Process": _start,
     "Start-DscConfiguration": _configure,
-    "Set-Service": _set_service,
 }
 
 
