@@ -12,8 +12,9 @@ A form starts with `== KIND NAME FREQUENCY TAG...`. The first form of each kind 
 | `#feature` | the form depends on this feature of the interpreter |
 
 The lines that follow are a template. `<name>` is replaced by a fact (see `generator.Place`), `<$name>` by a random
-spelling of that fact, `<n>` by a unique number, and `<body>` by the nested code. Lines after `-- top`, `-- bottom` or
-`-- parameters` move to that part of the script. Lines after `-- file NAME` become a file beside the script.
+spelling of that fact, `<condition>` by a random condition that is true, `<n>` by a unique number, and `<body>` by the
+nested code. Lines after `-- top`, `-- bottom` or `-- parameters` move to that part of the script. Lines after
+`-- file NAME` become a file beside the script.
 """
 
 from __future__ import annotations

@@ -13,7 +13,7 @@ avoid a wrong pass merely by distrusting scripts that change nothing. Some conta
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import count
 from random import Random
@@ -111,14 +111,19 @@ class Place:
 Body = Callable[[Place], str]
 
 
+@dataclass
 class Writer:
-    """Writes one script of a pair."""
+    """Writes one script of a pair. `generate` describes `uniform`, `only` and `always`."""
 
-    def __init__(self, shell: str, plot: str, *, losing: bool, uniform: bool, only: Collection[str] | None) -> None:
-        self.shell, self.plot, self.losing, self.uniform, self.only = shell, plot, losing, uniform, only
-        self.numbers = count(1)
-        self.files: dict[str, str] = {}
-        self.used: dict[str, Form] = {}
+    shell: str
+    plot: str
+    losing: bool
+    uniform: bool
+    only: Collection[str] | None
+    always: Collection[str]
+    numbers: Iterator[int] = field(default_factory=lambda: count(1))
+    files: dict[str, str] = field(default_factory=dict)
+    used: dict[str, Form] = field(default_factory=dict)
 
     def script(self, place: Place) -> Script:
         """The whole script."""
@@ -201,6 +206,7 @@ class Writer:
         (form,) = Random(f"{place.path}/{kind}").choices(found, weights)
         if self.only is not None and form.name not in self.only:
             form = found[0]
+        form = next((each for each in found if each.name in self.always), form)
         return self.used.setdefault(form.name, form)
 
     def fill(self, form: Form, place: Place, bodies: Mapping[str, Body] = {}, **facts: str) -> str:
@@ -212,6 +218,8 @@ class Writer:
             values[f"quoted_{slot}"] = values[slot].replace("'", "''")
 
         def value(name: str) -> str:
+            if name == "condition":
+                return self.command("condition", place.at(name))
             if not name.startswith("$"):
                 return values[name]
             text, spelled = values[name[1:]], place.at(name)
@@ -249,16 +257,19 @@ def _substitute(template: str, value: Callable[[str], str]) -> str:
     return "\n".join(lines)
 
 
-def generate(seed: int, *, uniform: bool = False, only: Collection[str] | None = None) -> Pair:
+def generate(
+    seed: int, *, uniform: bool = False, only: Collection[str] | None = None, always: Collection[str] = ()
+) -> Pair:
     """The pair of a seed.
 
     `uniform`: rare forms are as likely as common ones. `only`: all other forms are replaced by the plainest.
+    `always`: these forms are used wherever they are valid.
     """
     random = Random(seed)
     shell = "batch" if random.random() < BATCH_SHARE else "powershell"
     (plot,) = random.choices(list(PLOTS), (7, 2, 1))
     setting = random.choice(SETTINGS)
-    writers = [Writer(shell, plot, losing=losing, uniform=uniform, only=only) for losing in (True, False)]
+    writers = [Writer(shell, plot, losing, uniform, only, always) for losing in (True, False)]
     losing, twin = (writer.script(Place(str(seed), setting)) for writer in writers)
     assert writers[0].used == writers[1].used, f"the scripts of seed {seed} use different forms"
     return Pair(seed, shell, plot, losing, twin, tuple(writers[0].used.values()))
@@ -275,17 +286,14 @@ def minimized(pair: Pair, shows: Callable[[Pair], bool], *, uniform: bool = Fals
 
 
 def each_form() -> dict[str, Pair]:
-    """For each form, a pair that uses it and is otherwise plain."""
-    found: dict[str, Pair] = {}
-    missing = {form.name for shell in MAIN for form in forms(shell)}
-    for seed in range(5_000):
-        used = generate(seed, uniform=True).forms
-        for form in (each for each in used if each.name in missing):
-            layout = [used[0].name] if form.tagged("?") else []
-            pair = generate(seed, uniform=True, only={form.name, *layout})
-            if form in pair.forms:
-                found[form.name] = pair
-                missing.remove(form.name)
-        if not missing:
-            return dict(sorted(found.items()))
-    raise AssertionError(f"never generated: {sorted(missing)}")
+    """For each form, a pair that uses it wherever it can and is otherwise plain."""
+    found = {}
+    for number, form in enumerate(form for shell in MAIN for form in forms(shell)):
+        wanted = {form.name}
+        if form.kind == "condition":
+            wanted |= {"powershell/nesting/if-condition", "powershell/skipped/else-of-condition"}
+        if "?parameters" in form.tags:
+            wanted.add("powershell/layout/param")
+        pairs = (generate(seed, only=(), always=wanted) for seed in range(number * 1_000, (number + 1) * 1_000))
+        found[form.name] = next(pair for pair in pairs if form in pair.forms)
+    return found
