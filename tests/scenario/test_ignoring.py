@@ -41,6 +41,7 @@ def unresolved(text):
         (f"1. {EDIT}\n2. Stop the role. {SENTENCE} Start the role.", [2]),
         (f"1. {EDIT}\n2. {SENTENCE} Stop the role. Start the role.", []),
         (f"{EDIT}\n{STOP}\n{SENTENCE}", [3]),
+        (f"| 21:00 | `{EDIT}` | Apps |\n| 21:05 | `{STOP}` | Wintel |\n| 21:10 | `{START}` | Wintel |", []),
         (f"{EDIT}\n{STOP}\n// {SENTENCE}\n{START}", []),
         (f"{EDIT}\n{STOP}\n// failsim: harmless\n{SENTENCE}\n{START}", []),
         (f"1. On LIC1: {EDIT}\n2. Log on to LIC2.\n3. {SENTENCE}", [1, 3]),
@@ -136,6 +137,7 @@ def test_ordinary_text_resembles_no_changing_command(text):
     "ticket",
     [
         "C:\\> {}\n{}\n\nC:\\> echo done",
+        "LIC1> {}\n{}",
         "PS C:\\> $n = 1\nPS C:\\> {}\n{}",
         "Here is what we ran last night:\n\nC:\\> {}\n{}\n\nThanks",
         "Here is what we ran:\n```\nC:\\> {}\n{}\n```",
@@ -195,6 +197,8 @@ def test_commands_below_another_heading_about_undoing_are_inconclusive(heading):
     ("steps", "data"),
     [
         (f"Set Seats to 40 (hexadecimal) in {KEY}.", None),
+        (f"Set Seats to hex 40 in {KEY}.", None),
+        (f"Set Seats to 40h in {KEY}.", None),
         (f"Set Seats to 1f (hex) in {KEY}.", None),
         (f"Set Seats to 40 hex (64 decimal) in {KEY}.", None),
         (f"1. Go to {KEY}.\n2. Double-click Seats, select Hexadecimal.\n3. Enter 40.", None),

@@ -33,12 +33,13 @@ _SETTING_UP = re.compile(
 
 _AS_IT_IS = re.compile(
     r"\b(?:leave|keep)(?:\s+[\w()]+){1,5}?\s+(?:running|online)\b"
-    r"|\bthe\s+\w+\s+(?:is|are)\s+(?:already\s+on\s+(?:both|all)\s+nodes|on\s+(?:both|all)\s+nodes\s+already)\b",
+    r"|\bthe\s+\w+\s+(?:is|are)\s+(?:already\s+on\s+(?:both|all)\s+nodes|on\s+(?:both|all)\s+nodes\s+already)\b"
+    r"|\Aaffected\s+\w+:",
     re.IGNORECASE,
 )
-"""Phrases that say that nothing has to be done."""
+"""Phrases that describe things as they are, and ask for no action."""
 
-_FILLERS = words_of("<node> and then now please on the that node nodes active other both two : , . !")
+_FILLERS = words_of("<node> <role> <resource> and then now please on the that node nodes active other both two : , . !")
 
 _COURTESY = re.compile(
     r"(?i:(?:hi|hello|hey|dear|good\s+(?:morning|afternoon|evening|luck)|(?:many\s+)?thanks|thank\s+you|cheers"
@@ -71,7 +72,7 @@ _MARGIN = 100
 
 
 def is_commentary(said: Said, names: Names, every: str, *, step: bool) -> bool:
-    """Whether a clause may be ignored. `every`: all commands of the ticket. `step`: it is in a step without a command."""
+    """Whether a clause may be ignored. `every`: the ticket's commands. `step`: it is in a step without one."""
     commands = said.commands(every)
     words = talk.words(said.clause, names, commands)
     if talk.repeats_commands(said.clause, names, commands) or (said.title and _names_a_setting(said.clause, every)):
@@ -130,7 +131,7 @@ def is_courtesy(page: Page, at: int) -> bool:
 
 
 def is_caption(said: Said, page: Page, following: Sequence[Instruction]) -> bool:
-    """Whether a clause only introduces the commands that follow it.
+    """Whether a clause only introduces these commands.
 
     It must be one sentence directly above them or beside them, and name no change that they do not make.
     """

@@ -53,8 +53,8 @@ def leftovers(
     typed = [each for each in steps if isinstance(each, Instruction)]
     found = {
         **dict.fromkeys(_rollbacks(page, typed, talk, spared), (_ROLLBACK, _HEAD_IT)),
-        **dict.fromkeys(_output(page, names, {each.line for each in steps}, told), (_OUTPUT, _DELETE)),
         **{line: (f"'{like}' {_RESEMBLES}", _RETYPE) for line, like in _resemblances(page, typed, talk)},
+        **dict.fromkeys(_output(page, names, {each.line for each in steps}, told), (_OUTPUT, _DELETE)),
     }
     return [Overlooked(line, page.step(line - 1), *found[line]) for line in sorted(found) if line not in told]
 

@@ -53,7 +53,9 @@ _SETS = re.compile(r"\W*[A-Z]\w+\s*[:=]\s*\S+\s*")
 
 _HAS_DATA = re.compile(r"\s[A-Z]\w+\s+is\s+\d")
 
-_NUMBER = re.compile(r" -Value '?(0*[1-9a-f][\da-f]+|[a-f])'?(?= -Type [DQ]Word\Z|\Z)", re.IGNORECASE)
+_NUMBER = re.compile(
+    r" -Value '?(0*[1-9a-f][\da-f]+|[a-f]|\d[\da-f]*h|hex|hexadecimal)'?(?= -Type [DQ]Word\Z|\Z)", re.IGNORECASE
+)
 """Data whose meaning depends on the base."""
 
 _HEXADECIMAL = re.compile(r"(?<!=)\b(?:hex|hexadecimal|base[ -]16)\b", re.IGNORECASE)
@@ -155,8 +157,7 @@ class Notes:
         """Take an edit that is described in words, unless its number may be hexadecimal."""
         number = _NUMBER.search(command)
         if number is not None and self.not_run is None and _may_be_hexadecimal(number[1], self.page, at):
-            why = f"{number[1]} may be hexadecimal; write 0x{number[1]} or '{number[1]} (decimal)'"
-            self.leave(at, why)
+            self.leave(at, "the number may be hexadecimal; write it with 0x before it, or with (decimal) after it")
         else:
             self.take(at, command, powershell=True)
 
@@ -226,7 +227,7 @@ class Notes:
                 talk.append(each)
                 if not (is_success(self.page.at(each.line - 1)) or is_formal(each, self.page, self.names, every)):
                     guessed = True
-                    if not is_caption(each, self.page, self.next_commands(place)):
+                    if not is_caption(each, self.page, self.commands_of(each, place)):
                         guesses.append((len(steps), Guess(each.line, each.text, each.places)))
             elif each.line not in told:
                 told.add(each.line)
@@ -245,12 +246,14 @@ class Notes:
         guesses = [(place, each) for place, each in guesses if each.line not in told | self.spared]
         return Reading(steps, talk, frozenset(self.apart | self.spared), tuple(guesses), guessed, tuple(overlooked))
 
-    def next_commands(self, place: int) -> list[Instruction]:
-        """The first run of instructions after a place in `out`."""
+    def commands_of(self, said: Said, place: int) -> list[Instruction]:
+        """The commands that a clause at this place in `out` could be the caption of: those beside it, or the next."""
+        last = next((each for each in reversed(self.out[:place]) if isinstance(each, Instruction)), None)
+        if last is not None and last.line == said.line and last.text in said.behind:
+            return [last]
         later = dropwhile(lambda each: not isinstance(each, Instruction), islice(self.out, place + 1, None))
-        return [
-            each for each in takewhile(lambda each: not isinstance(each, Said), later) if isinstance(each, Instruction)
-        ]
+        run = takewhile(lambda each: not isinstance(each, Said), later)
+        return [each for each in run if isinstance(each, Instruction)]
 
     @property
     def every(self) -> str:
@@ -262,7 +265,7 @@ def _may_be_hexadecimal(number: str, page: Page, at: int) -> bool:
     """Whether the ticket speaks of hexadecimal numbers, and this line does not say that this one is decimal."""
     line = page.at(at)
     if not number.isdecimal():
-        return _HEXADECIMAL.search(line) is not None
+        return number.lower().endswith("h") or _HEXADECIMAL.search(line) is not None
     beside = re.search(rf"\b{number}\W+(?:in\s+)?dec(?:imal)?\b(?!\W*\d)|(?<!\d\s)\bdecimal:?\s+{number}\b", line, re.I)
     only = re.search(r"(?<!not )\bdecimal\b", line, re.IGNORECASE) and not _HEXADECIMAL.search(line)
     return _HEXADECIMAL.search(page.text) is not None and not (beside or only or f"({number})" in line)

@@ -29,6 +29,7 @@ _SUCCESS = re.compile(
 _RULE = re.compile(r"\s*-{2,}(?:\s+-{2,})*\s*")
 _PROPERTY = re.compile(r"\s*(\w+)\s+:(?=\s|\Z)")
 _STARS = re.compile(r"\s*\*{10,}\s*")
+_NAMED_PROMPT = re.compile(r"[A-Za-z][\w-]+\s*[>#]")
 _CONTINUED = re.compile(r">>|More\?")
 
 _FAILURE = re.compile(
@@ -61,7 +62,7 @@ def unrecognized(lines: Sequence[str], *, transcript: bool) -> Iterator[int]:
         elif _CONTINUED.match(line) or (at and lines[at - 1].rstrip().endswith(("^", " `"))):
             changed = changed or bool(changing(line))
         elif prompt is not None or begins(line) or (changing(line) and not terminal.echoes(line)):
-            changed, attached, first, skip = bool(changing(line)), prompt is not None, True, 0
+            changed, attached, first, skip = bool(changing(line)), bool(prompt or _NAMED_PROMPT.match(line)), True, 0
         elif not line:
             attached = False
         elif mark is not None or not (fenced or transcript or attached or level(lines, at) == 0):

@@ -89,6 +89,7 @@ _CAPTIONS = words_of("""
     <done> <node> <role> <resource> <part> <value> <setting> the a an of on for to in from with then now next first
     please and we you role group service resource node server cluster value key setting registry checkpoint again
     away it them both all every one after other everything services roles groups resources nodes up down back : , .
+    today tonight
 """)
 """The words of which a sentence is made that says what the commands do and no more: `Then restart the role:`."""
 
