@@ -27,7 +27,7 @@ def exposure(guess: Guess, answers: Sequence[Answer], ticket: str) -> str:
     resources, checkpoints = answers[-len(_QUESTIONS) :]
     if checkpoints.error is not None:
         return "the cluster is not running"
-    keys = [(each.get("ResourceName"), each.get("Name")) for each in checkpoints.things]
+    keys = [(each.get("Resource").get("Name"), each.get("Name")) for each in checkpoints.things]
     covered = [each for each in resources.things if each.get("Name") in dict(keys)]
     offline = next((each for each in covered if each.get("State") != "Online"), None)
     if offline is not None:

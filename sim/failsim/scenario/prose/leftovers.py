@@ -64,7 +64,7 @@ def _output(page: Page, names: Names, understood: Collection[int], told: Collect
     done = set(told)
     for at in page.unrecognized:
         line, command = page.at(at), max((each for each in understood if each <= at), default=0)
-        introduces = re.search(r"\D:\Z", line) and page.behind(at)
+        introduces = re.search(r"\D:\Z", line) and any(each > at + 1 for each in understood)
         if at + 1 in understood or introduces or is_courtesy(page, at) or only_says_where(line, names):
             continue
         if command not in done:
