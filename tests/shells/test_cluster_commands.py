@@ -77,6 +77,13 @@ def test_cluster_cmdlets(text: str, expected: str) -> None:
     assert result(text) == expected
 
 
+@pytest.mark.parametrize("arguments", ["-CheckpointName software\\pay", "Gate -CheckpointName *Pay"])
+def test_a_checkpoint_is_found_by_its_name(arguments: str) -> None:
+    verdict = run(f"Remove-ClusterCheckpoint {arguments} -Force; {EDIT}")
+    assert not verdict.unresolved
+    assert "unprotected" in [str(write.fate) for write in verdict.writes]
+
+
 @pytest.mark.parametrize(
     ("command", "cluster", "entered", "unresolved"),
     [

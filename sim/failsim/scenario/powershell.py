@@ -355,7 +355,12 @@ def _given(call: _Call, piped: Argument | None = None) -> Given:
     """The arguments of a plain line by parameter. A switch that is off is left out. Raises CommandError."""
     name = cmdlet(call.name)
     entry = FOLLOWED[name]
-    bound = bind(entry, call.arguments if piped is None else [piped, *call.arguments])
+    bound = bind(entry, call.arguments)
+    if piped is not None:  # PowerShell binds pipeline input last
+        if piped.name in bound.given:
+            problem = f"-{piped.name} of {name} is given as well as piped; name the other parameters"
+            raise MoreError(problem, bound.given[piped.name].offset)
+        bound.given[piped.name] = piped
     for parameter in bound.unmodelled:
         raise _not_modelled(name, parameter, bound.given[parameter].offset)
     given: Given = {}
@@ -535,13 +540,13 @@ def _checkpoint(name: str, verb: str, given: Given, names: Names) -> Request:
         only_crypto = "CryptoCheckpoint" in given and "RegistryCheckpoint" not in given
         pattern = given["CheckpointName"].text if "CheckpointName" in given else None
         return OnResource(ResourceVerb.CRYPTO if only_crypto else ResourceVerb.CHECKPOINTS, resource, name=pattern)
+    key = given.get("CheckpointName")
+    if key is not None and ("ResourceName" not in given or "*" in key.text or "?" in key.text):
+        raise MoreError(f"which checkpoints {show(key.text)} means is worked out by PowerShell", key.offset)
     resource = named(_required(name, given, "ResourceName"), names.resources, "resource")
     if verb == "Add":
         return AddCheckpoints(resource, (_required(name, given, "RegistryCheckpoint").text,))
-    if "CheckpointName" in given and any(mark in given["CheckpointName"].text for mark in "*?"):
-        problem = "a wildcard in -CheckpointName is not modelled; pipe Get-ClusterCheckpoint into this cmdlet"
-        raise CommandError(problem, given["CheckpointName"].offset, Code.NOT_MODELLED)
-    return RemoveCheckpoints(resource, (given["CheckpointName"].text,) if "CheckpointName" in given else ())
+    return RemoveCheckpoints(resource, () if key is None else (key.text,))
 
 
 def _owners(name: str, verb: str, given: Given, names: Names) -> Request:

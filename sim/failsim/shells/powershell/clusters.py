@@ -303,6 +303,27 @@ def _change_each(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
         change(shell, stage, arguments)
 
 
+def _remove_checkpoints(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+    """`Remove-ClusterCheckpoint`. Without -ResourceName, or with a pattern, it removes all that match (assumed)."""
+    key = text_of(given.get("CheckpointName"))
+    if not key or ("ResourceName" in given and not has_wildcards(key)):
+        change(shell, stage, given)
+        return
+    query = _command("", OnResource(ResourceVerb.CHECKPOINTS, None, name=key), given)
+    shell.frames.append(Then("checkpoints to remove", [stage, given], Look(query, shell.node, instant=True)))
+
+
+def _remove_checkpoints_then(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+    assert shell.answer is not None
+    wanted = text_of(given.get("ResourceName")).lower()
+    found = [one for one in map(handed, shell.answer.things) if wanted in ("", text_of(one.get("Resource")).lower())]
+    if not found:
+        why = shell.answer.output if shell.answer.error else "no checkpoint has that name"
+        pass_over(shell, stage.call.text, why, stage.call.line)
+    for checkpoint in reversed(found):
+        change(shell, stage, _with_input(stage.does, given, checkpoint)[0])
+
+
 def change(shell: Shell, stage: Stage, given: dict[str, Any], *, writes: bool = True) -> None:
     """Enter the change that a cmdlet asks for with these arguments. `writes`: it outputs the changed object."""
     if given.get("WhatIf"):
@@ -390,7 +411,12 @@ def _role(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
         enter(shell, stage, _command(stage.call.text, request, given), writes=request is steps[-1])
 
 
-_CHANGES = {"Stop-Cluster": _cluster, "Start-Cluster": _cluster, "Add-ClusterGenericServiceRole": _role}
+_CHANGES = {
+    "Stop-Cluster": _cluster,
+    "Start-Cluster": _cluster,
+    "Add-ClusterGenericServiceRole": _role,
+    "Remove-ClusterCheckpoint": _remove_checkpoints,
+}
 
 
 # --- properties that are asked for ------------------------------------------------------------------------------
@@ -473,5 +499,6 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {known.name: take for kno
 THEN: dict[str, Callable[..., None]] = {
     "looked": _looked_then,
     "changed": _changed_then,
+    "checkpoints to remove": _remove_checkpoints_then,
     "property of": _property_then,
 }
