@@ -169,6 +169,9 @@ def typed() -> str:
         "",
         "## PowerShell",
         "",
+        "These are the parameters that are modelled. They bind as in a script: by position, prefix or alias, and "
+        "`-Drain:$false` is off.",
+        "",
         "| cmdlet | parameters | also |",
         "| --- | --- | --- |",
     ]

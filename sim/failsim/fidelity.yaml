@@ -2512,6 +2512,45 @@ chapters:
         code: [failsim.scenario.powershell.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+      - id: cmdlet-binding
+        statement: 'Scripts and plain lines bind parameters as PowerShell does. A parameter that is not modelled makes the command unresolved.'
+        source: ['page about_Parameters', 'page learn.microsoft.com/powershell/module/failoverclusters']
+        strength: documented
+        code: [failsim.scenario.binding.bind]
+        pins:
+          - tests/scenario/test_binding.py::test_a_line_gives_the_same_request_on_both_routes
+          - tests/scenario/test_binding.py::test_a_binding_error_is_the_same_on_both_routes
+      - id: cmdlet-input
+        statement: 'A piped node or group selects what it owns, and a piped cluster selects the cluster. Undocumented input is unresolved.'
+        source: ['page learn.microsoft.com/powershell/module/failoverclusters']
+        strength: documented
+        code: [failsim.shells.powershell.clusters.take]
+        pins:
+          - tests/shells/test_cluster_commands.py::test_cluster_cmdlets
+      - id: checkpoint-by-name
+        statement: 'Remove-ClusterCheckpoint without a resource, or with a wildcard, removes every checkpoint whose name matches.'
+        source: ['fact 35', 'our default']
+        strength: assumed
+        code: [failsim.shells.powershell.clusters.take]
+        pins:
+          - tests/shells/test_cluster_commands.py::test_a_checkpoint_is_found_by_its_name
+        fixed: 'the resource is documented as optional; name it to avoid the assumption'
+      - id: first-cluster-name
+        statement: 'If the scenario does not name the cluster, the first name in -Cluster or /cluster: is its name. Any other is a different cluster.'
+        source: ['our default']
+        strength: assumed
+        code: [failsim.scenario.cluster_names.why_other]
+        pins:
+          - tests/shells/test_cluster_commands.py::test_a_second_cluster
+        fixed: 'a scenario that states the name of its cluster needs no assumption'
+      - id: unclustered-service
+        statement: 'A service is not clustered if every resource''s service is known, and the name neither matches one nor could be its display name.'
+        source: ['our default']
+        strength: assumed
+        code: [failsim.scenario.services.doubt_about]
+        pins:
+          - tests/shells/test_cluster_commands.py::test_service_names
+        fixed: 'scenarios have no display names; a name in doubt is reported as unresolved'
       - id: registry-cmdlets
         statement: 'The registry provider''s cmdlets work on HKLM: paths, with the documented types.'
         source: ['fact 116', 'page about_Registry_Provider']
@@ -2576,12 +2615,13 @@ chapters:
           - tests/shells/test_batch.py::test_it_says_and_leaves_what_cmd_does
           - tests/shells/test_batch.py::test_a_command_runs_however_it_is_started
       - id: restart-of-a-node
-        statement: 'A node that shutdown restarts leaves the cluster gracefully and is back after two minutes.'
+        statement: 'A node that restarts leaves the cluster gracefully and is back after two minutes. A script continues meanwhile, unless it uses -Wait.'
         source: ['KB 169414', 'our default']
         strength: assumed
-        code: [failsim.shells.batch.programs.run_program]
+        code: [failsim.shells.batch.programs.run_program, failsim.shells.restarts.Restarts]
         pins:
           - tests/shells/test_batch.py::test_a_node_that_restarts_leaves_and_comes_back
+          - tests/shells/test_cluster_commands.py::test_a_restart_does_not_wait
         fixed: 'how long a machine starts is its own affair; a script waits for it by what it asks'
   - title: What a judge makes of it
     clauses:
