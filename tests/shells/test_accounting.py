@@ -7,7 +7,7 @@ import pytest
 from failsim.history.account import STOPPED, Location
 from failsim.history.lines import digest
 from failsim.shells.accounting import marked_lines
-from failsim.shells.powershell import closing
+from failsim.shells.powershell import closing, running
 
 KEY = "SOFTWARE\\Contoso\\S"
 CLUSTER = failsim.loads(
@@ -92,6 +92,11 @@ def test_a_command_that_is_not_reached_is_a_warning(text, line, why):
         ("(Get-Process x) -and\n(STOP)", 2, "Get-Process"),
         ("function F($p) {\nRemove-Item $p }\nif (Get-Process x) { F KEY\\Leaf }", 2, "Get-Process"),
         ("if (Get-Process x) { Get-Item KEY |\nSet-ItemProperty -Name A -Value 1 }", 2, "Get-Process"),
+        ("if ((Read-Host 'Continue?') -eq 'yes') {\nSTOP }", 2, "if the answer to Read-Host on line 1 is 'Y'"),
+        ("if ((Read-Host 'Continue?') -ne 'yes') { exit }\nSTOP", 2, "Read-Host"),
+        ("try { Get-Process x -ea Stop } catch {\nSTOP }", 2, "if Get-Process on line 1 does not fail"),
+        ("try { Get-Service Other -ErrorAction Stop } catch { $none = 1 }\nif ($none) { STOP }", 2, "does not fail"),
+        ("Get-Process x; if (!$?) {\nSTOP }", 2, "Get-Process"),
         ("Set-ItemProperty KEY\\No* A 1", 1, "nothing to change"),
         ("Import-Module .\\Missing.psm1", 1, "not beside the script"),
         ("(Get-ClusterResource Spooler).Name = 'New'", 1, "not modelled"),
@@ -121,6 +126,22 @@ def test_what_changes_nothing_needs_no_account(text):
     verdict = run(f"{text}\nEDIT")
     assert verdict.passed
     assert not verdict.not_reached
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "if ((Read-Host 'Continue?') -eq 'y') { EDIT } else { STOP }",
+        "try { Get-Process x -ea Stop; EDIT } catch { STOP }",
+    ],
+)
+def test_a_guess_may_lead_to_a_change(text):
+    assert run(text).passed
+
+
+def test_a_script_that_exceeds_a_limit_is_inconclusive(monkeypatch):
+    monkeypatch.setattr(running, "MOST_ASKS", 20)
+    assert run("EDIT\n$i = 0; while ($true) { $i++; Start-Sleep 1 }").passed is None
 
 
 def test_what_if_is_a_reason_not_to_run():

@@ -329,8 +329,8 @@ Invoke-Expression 'if ('"""
     [
         ("Get-ClusterResource Nix -ErrorAction Stop\nEDIT", [2]),
         ("function f { throw 'no' }\nEDIT\nf\nEDIT", [4]),
-        ("while ($true) { $x = 1 }\nEDIT", [2]),
-        ("while ($true) { Get-ClusterNode }\nEDIT", [2]),
+        ("while ($true) { $x = 1 }\nEDIT", [2, 1]),
+        ("while ($true) { Get-ClusterNode }\nEDIT", [2, 1]),
         ("if (1) { exit 2 }\nEDIT", [2]),
         ("try { throw 'no' } catch { Write-Host $_ }\nEDIT", []),
         ("if (1) { exit }\nEDIT", []),

@@ -169,7 +169,16 @@ def method_may_change(node: Node) -> bool:
     if called == "foreach":  # its argument may be the name of a method
         return not given or given[0][0] != "block"
     kind = text_of(Kind(of[2])) if static and of[0] == "type" else ""
-    return not (called in calls.MUTATING or called in calls.PURE or harmless_methods.is_static(kind, called))
+    return not (
+        called in calls.MUTATING
+        or called in calls.PURE
+        or called in _ON_OPEN_KEYS
+        or harmless_methods.is_static(kind, called)
+    )
+
+
+_ON_OPEN_KEYS = ("opensubkey", "close", "dispose", "flush")
+"""Methods of an open registry key that change nothing in it."""
 
 
 def assigns_cluster_property(node: Node) -> bool:
@@ -196,7 +205,7 @@ def called_name(node: Node) -> str:
 
 def changing_points(shell: Shell, sources: Sequence[Compiler], lookup: Lookup) -> list[int]:
     """For each text, the points that could change something. A call counts if its function has such a point."""
-    functions = {name for source in sources for name in source.functions}
+    functions = {each.name for source in sources for each in source.inventory.points if each.name[:1] not in ("", "$")}
     found = [
         sum(
             1 << number

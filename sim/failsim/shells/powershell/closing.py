@@ -131,7 +131,7 @@ class _Closing:
         idle = not any(each.covered & changing for each, changing in zip(self.all, self.changing, strict=True))
         if idle and evidence is self.all[0] and not surroundings.inputs.call:
             return Status.UNRESOLVED, _ONLY_FUNCTIONS
-        return Status.NOT_REACHED, f"nothing calls the function {evidence.source.functions[name]}"
+        return Status.NOT_REACHED, f"nothing calls the function {evidence.source.functions.get(name, name)}"
 
 
 def _entry(evidence: Evidence, number: int, finding: Finding) -> Entry:

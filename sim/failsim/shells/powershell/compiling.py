@@ -256,7 +256,8 @@ class Part:
             self.step(node[1], "close")
             self.step(node[1], "jump", end)
             self.here(caught)
-            self.step(node[1], "trap", handlers)
+            self.step(node[1], "to traps", self.doubt(*traps))
+            self.step(node[1], "trap", handlers, self.doubt(*traps))
             self.here(end)
 
     def _handler(self, at: int, body: list[Node]) -> Code:

@@ -260,6 +260,7 @@ def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> No
     name, of = frame.values.pop(), plain(frame.values.pop())
     depth, source = len(frame.values), frame.code.whole.source
     evidence, point = shell.evidence_of(source), source.inventory.point(METHOD, frame.code.offsets[frame.at - 1])
+    running = len(shell.frames)
     try:
         methods.method(shell, frame, of, values.text_of(name), given, static, text)
     except Unclear as unclear:
@@ -269,7 +270,10 @@ def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> No
     except Trouble as trouble:
         evidence.miss(point, f"it fails: {trouble.text}")
         raise
-    evidence.execute(point)
+    if len(shell.frames) == running and frame.values[depth:] == [None]:
+        evidence.miss(point, "the method had no effect and no result")
+    else:
+        evidence.execute(point)
     for block in (each for each in given if isinstance(each, Block) and of in ([], None)):
         shell.evidence_of(block.code.whole.source).miss(block.code.whole.points, "its collection is empty")
 

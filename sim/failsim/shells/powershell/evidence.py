@@ -57,6 +57,11 @@ class Evidence:
         """These points do not run."""
         (self.skip if cause.known else self.miss)(points, cause.why)
 
+    def reopen(self, points: int) -> None:
+        """These points were skipped, but that reason no longer holds."""
+        self.covered &= ~(points & ~self.executed)
+        self.skipped = tuple((each & ~points, why) for each, why in self.skipped)
+
     def hand_over(self, points: int) -> None:
         """These points depend on an unknown value; whatever they could change has been reported already."""
         self.covered |= points

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import re
 
-from failsim.history.account import Location
+from failsim.history.account import Entry, Location, Status
+from failsim.scenario.side_effects import only_reads
 from failsim.shells.machine import Answer, Ask, End, Enter, Note, PassOver
 from failsim.shells.powershell import changes, closing, commands, doubt, jobs
 from failsim.shells.powershell.compiling import Compiler
@@ -23,8 +24,6 @@ MOST_STEPS = 400_000
 
 MOST_ASKS = 5_000
 """So often may it ask."""
-
-_ENDLESS = "it does not come to an end: line {} is repeated without anything that changes it"
 
 UNKNOWN = {
     "MethodNotFound": "what that method does is not followed",
@@ -68,16 +67,19 @@ class Running(Shell):
         self.answer, self.wanted = answer, None
         self.asks += 1
         if self.asks > MOST_ASKS and not self.over.accounted:
-            self._end(1, f"it does not come to an end: it has typed {MOST_ASKS:,} commands")
+            self._give_up(f"it does not come to an end: it has typed {MOST_ASKS:,} commands")
         steps = 0
         while self.wanted is None:
             if not self.frames:
                 return self._close()
             steps += 1
+            if steps > MOST_STEPS:
+                steps = 0
+                self._give_up(
+                    f"it does not come to an end: line {self.line()} is repeated without anything that changes it"
+                )
+                continue
             try:
-                if steps > MOST_STEPS:
-                    steps = 0
-                    raise Over(1, _ENDLESS.format(self.line()))
                 try:
                     self._step()
                 except Trouble as trouble:
@@ -87,7 +89,7 @@ class Running(Shell):
             except Left:
                 pass
             except (TooMuch, MemoryError, OverflowError, RecursionError):
-                self._end(1, f"line {self.line()} makes something larger than any procedure needs")
+                self._give_up(f"line {self.line()} makes something larger than any procedure needs")
             except Over as over:
                 self._end(*over.args)
         return self._located(self.wanted) if isinstance(self.wanted, Enter | PassOver) else self.wanted
@@ -97,6 +99,7 @@ class Running(Shell):
         self.prove()
         location = asked.location or self.location()
         if isinstance(asked, Enter):
+            self.guess = self.guess if only_reads(asked.command) else ""
             asked = replace(asked, location=location)
             return jobs.marked(self, asked) if self.jobs else asked
         if location.main_line != asked.line:
@@ -107,12 +110,17 @@ class Running(Shell):
     def _close(self) -> Ask:
         """Hand over the account, entry by entry, and then end."""
         if not self.over.accounted:
-            self.notes = tuple(map(Note, closing.entries(self)))
+            self.notes += tuple(map(Note, closing.entries(self)))
             self.over = replace(self.over, accounted=True)
         if not self.notes:
             return self.over
         note, self.notes = self.notes[0], self.notes[1:]
         return note
+
+    def _give_up(self, why: str) -> None:
+        """The script exceeds a limit of the interpreter, so what it does in the end is not known."""
+        self.notes = (Note(Entry(Status.UNRESOLVED, self.location(), "the script", why, "shorten or bound its loops")),)
+        self._end(1, why)
 
     def _end(self, status: int, why: str = "", line: int = 0, script: Run | None = None) -> None:
         """The script is over, perhaps in the middle (`line`): what it would have changed after that is said first."""

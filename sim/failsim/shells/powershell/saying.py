@@ -202,6 +202,8 @@ def _read_host(shell: Shell, stage: Stage, _: Any) -> None:
         programs.pass_over(shell, stage.call.text, why, stage.call.line)
         shell.write([""], stage.out)
         return
+    if stage.out is not None:
+        shell.guess = f"the answer to Read-Host on {stage.call.location} is 'Y'"
     shell.write(["Y"], stage.out)
     if stage.out is not None:
         entry = Entry(Status.ASSUMED, stage.call.location, stage.call.text, "the user is assumed to answer 'Y'")

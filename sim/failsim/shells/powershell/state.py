@@ -10,6 +10,7 @@ Sources:  about_Try_Catch_Finally, about_Throw, about_Break, about_Preference_Va
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from itertools import takewhile
 from typing import Any
@@ -31,6 +32,9 @@ from failsim.shells.windows import UNSET
 DEEPEST = 300
 """So deep may functions call each other."""
 
+_STOPS = re.compile(r"\s-(?:ErrorA\w*|ea)\W+(?:Stop|1)\b", re.IGNORECASE)
+"""`-ErrorAction Stop`, for cmdlets whose parameters are not bound here."""
+
 Signal = tuple[Any, ...]
 """What jumps out: `error` with its record and whether it ends the script, `break` and `continue` with a label,
 `return`, `exit` with a status, `stop` with the last frame that `Select-Object -First` ends.
@@ -50,7 +54,7 @@ class Shell:
 
     `processes`: its own under None, and those of its sessions by their ids. `evidence`: for each text that it
     has run, by its identity. `passed_over`: the locations that it has reported. `notes`: the closed account, as far as
-    it has not been handed over.
+    it has not been handed over. `guess`: what has been assumed since the last change; see `skip`.
     """
 
     __slots__ = (
@@ -61,6 +65,7 @@ class Shell:
         "errors",
         "evidence",
         "frames",
+        "guess",
         "jobs",
         "notes",
         "over",
@@ -96,6 +101,7 @@ class Shell:
         self.wanted: Ask | None = None
         self.answer: Answer | None = None
         self.passed_over: frozenset[Location] = frozenset()
+        self.guess = ""
         self.notes: tuple[Note, ...] = ()
         self.evidence: dict[int, Evidence] = {}
         self.evidence_of(code.whole.source).enter(code.body)
@@ -116,8 +122,12 @@ class Shell:
 
     def skip(self, frame: Run, to: int, why: str) -> None:
         """Jump forward for a reason that holds on the real cluster as well."""
-        self._pass(frame, to, Cause(why, known=True))
+        self._pass(frame, to, self._unless_guessed(why))
         frame.at = to
+
+    def _unless_guessed(self, why: str) -> Cause:
+        """A guess may lead a script to its changes, but never past them: until the next change, no skip is known."""
+        return Cause(f"{why}, if {self.guess}" if self.guess else why, known=not self.guess)
 
     def miss(self, frame: Run, to: int, why: str) -> None:
         """Record that the steps up to `to` are not accounted for."""
@@ -241,12 +251,28 @@ class Shell:
 
     def write(self, items: list[Any], out: Any) -> None:
         """Hand objects on, one after the other."""
+        if items and type(items[0]) is Unknown:
+            self._may_fail(items[0], out)
         if not items or out is None:
             return
         if isinstance(out, list):
             out.extend(items)
         else:
             self.frames.append(Feed(items, out))
+
+    def _may_fail(self, unknown: Unknown, out: Any) -> None:
+        """A cmdlet that looks up something unknown may as well fail to find it."""
+        pipe = next((frame for frame in reversed(self.frames) if type(frame) in (Pipe, Run)), None)
+        stage = pipe.stages[0] if type(pipe) is Pipe and pipe.first is None else None
+        if stage is None or stage.out is not out or stage.where is not None:
+            return
+        name = values.text_of(stage.call.name) if stage.does == "program" else stage.does
+        if not name.lower().startswith(("get-", "import-", "resolve-", "invoke-")):
+            return
+        self.fault(Unknown(unknown.why))
+        caught = any(each[0] == "try" for frame in self.frames if type(frame) is Run for each in frame.open)
+        if caught and (self.preference(stage.action) in ("stop", "1") or _STOPS.search(stage.call.text)):
+            self.guess = f"{name} on {stage.call.location} does not fail"
 
     # --- errors, and whatever else jumps out
 
@@ -397,7 +423,7 @@ class Shell:
         opened = (each for frame in self.frames if type(frame) is Run for each in frame.open)
         if kind in ("break", "continue") and not any(_is_loop(each, signal[1]) for each in opened):
             return Cause(f"{where} has '{kind}' outside a loop, which ends the script", known=False)
-        return Cause(f"'{kind}' on {where} comes first", known=True)
+        return self._unless_guessed(f"'{kind}' on {where} comes first")
 
     def _ends_here(self, frame: Run) -> bool:
         """Whether this frame is the first one of a script that another one has called."""

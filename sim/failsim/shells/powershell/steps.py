@@ -321,11 +321,17 @@ def _traps(shell: Shell, _: Run, traps: Doubt) -> None:
     shell.evidence_of(traps.source).skip(traps.points, "its trap has no error to catch")
 
 
-def _trap(shell: Shell, frame: Run, handlers: tuple[tuple[tuple[str, ...], Code], ...]) -> None:
+def _to_traps(shell: Shell, _: Run, traps: Doubt) -> None:
+    shell.evidence_of(traps.source).reopen(traps.points)
+
+
+def _trap(shell: Shell, frame: Run, handlers: tuple[tuple[tuple[str, ...], Code], ...], traps: Doubt) -> None:
     """An error comes to the traps of a list of statements. One for its type goes before one for any error."""
     signal = frame.values.pop()
     ordered = sorted(handlers, key=lambda each: not each[0])
     handler = next((code for kinds, code in ordered if _takes(shell, "trap", kinds, signal[1])), None)
+    others = traps.points & ~(0 if handler is None else handler.whole.points)
+    shell.evidence_of(traps.source).skip(others, "its trap is for another type of error")
     if handler is None:
         frame.values.append(signal)
         shell.frames.insert(shell.frames.index(frame) + 1, Then("not trapped", [frame]))
@@ -363,7 +369,7 @@ STEPS: dict[str, Callable[..., None]] = {
     "next": _next, "case": _case, "no case": _no_case, "function": _function, "command": _command, "run": _run,
     "break": _break, "continue": _continue, "return": _return, "exit": _exit, "throw": _throw, "catch": _catch,
     "while": _while, "section": _section, "unsupported": _unsupported, "traps": _traps, "trap": _trap,
-    "trapped": _trapped,
+    "to traps": _to_traps, "trapped": _trapped,
     "throw again": _throw_again, "go on leaving": _go_on_leaving, "well": _well, "enumerate": _enumerate,
 }  # fmt: skip
 """What each step of a code does."""

@@ -81,7 +81,7 @@ def _finished(shell: Shell, stage: Stage) -> None:
         for code in stage.waiting:
             owner = shell.evidence_of(code.whole.source)
             owner.miss(code.whole.points & owner.suspects, "it is in a script block that failsim did not run")
-            if stage.does in _RUNS_EACH_BLOCK:
+            if stage.does in _RUNS_EACH_BLOCK and stage.call.location not in shell.passed_over:
                 owner.owed |= owner.source.inventory.owned[code.body]
 
 
