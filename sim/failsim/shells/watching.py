@@ -10,11 +10,12 @@ from __future__ import annotations
 import re
 from importlib import import_module
 
+from failsim.history.account import Entry, Location, Status
 from failsim.history.events import CHANGED_NOTHING
 from failsim.scenario.command import RegistryRequest, SetValue
 from failsim.scenario.side_effects import only_reads
-from failsim.shells.accounting import settled
-from failsim.shells.machine import Answer, Ask, End, Enter, Machine, PassOver, Say
+from failsim.shells.accounting import UNACCOUNTED, settled
+from failsim.shells.machine import Answer, Ask, End, Enter, Machine, Note, PassOver, Say
 from failsim.shells.rewriting import Rewritten
 from failsim.shells.starting import SHELLS, start
 from failsim.shells.surroundings import Surroundings
@@ -64,6 +65,9 @@ class Watched:
         fails = isinstance(asked, Say) and bool(asked.status)
         if fails or isinstance(asked, PassOver) or (isinstance(asked, Enter) and not only_reads(asked.command)):
             self.idle = False
+        if isinstance(asked, End) and not asked.accounted:
+            self.held = asked
+            return Note(Entry(Status.UNRESOLVED, Location(self.reached), "the script", UNACCOUNTED, "report it"))
         if isinstance(asked, End) and self.idle and self.left is not None and not asked.why:
             line, text = self.left
             return replace(asked, why=f"{CHANGED_NOTHING}: line {line} did not run: {text}")
