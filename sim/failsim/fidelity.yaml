@@ -2528,13 +2528,12 @@ chapters:
         pins:
           - tests/shells/test_cluster_commands.py::test_cluster_cmdlets
       - id: checkpoint-by-name
-        statement: 'Remove-ClusterCheckpoint without a resource, or with a wildcard, removes every checkpoint whose name matches.'
-        source: ['fact 35', 'our default']
-        strength: assumed
+        statement: 'Remove-ClusterCheckpoint needs no resource if only one has a checkpoint of that name.'
+        source: ['fact 35']
+        strength: documented
         code: [failsim.shells.powershell.clusters.take]
         pins:
           - tests/shells/test_cluster_commands.py::test_a_checkpoint_is_found_by_its_name
-        fixed: 'the resource is documented as optional; name it to avoid the assumption'
       - id: first-cluster-name
         statement: 'If the scenario does not name the cluster, the first name in -Cluster or /cluster: is its name. Any other is a different cluster.'
         source: ['our default']
@@ -2542,7 +2541,7 @@ chapters:
         code: [failsim.scenario.cluster_names.why_other]
         pins:
           - tests/shells/test_cluster_commands.py::test_a_second_cluster
-        fixed: 'a scenario that states the name of its cluster needs no assumption'
+        set: 'scenario: cluster.name'
       - id: unclustered-service
         statement: 'A service is not clustered if every resource''s service is known, and the name neither matches one nor could be its display name.'
         source: ['our default']
@@ -2550,7 +2549,7 @@ chapters:
         code: [failsim.scenario.services.doubt_about]
         pins:
           - tests/shells/test_cluster_commands.py::test_service_names
-        fixed: 'scenarios have no display names; a name in doubt is reported as unresolved'
+        set: 'scenario: properties: ServiceName'
       - id: registry-cmdlets
         statement: 'The registry provider''s cmdlets work on HKLM: paths, with the documented types.'
         source: ['fact 116', 'page about_Registry_Provider']

@@ -77,9 +77,9 @@ def test_cluster_cmdlets(text: str, expected: str) -> None:
     assert result(text) == expected
 
 
-@pytest.mark.parametrize("arguments", ["-CheckpointName software\\pay", "Gate -CheckpointName *Pay"])
-def test_a_checkpoint_is_found_by_its_name(arguments: str) -> None:
-    verdict = run(f"Remove-ClusterCheckpoint {arguments} -Force; {EDIT}")
+def test_a_checkpoint_is_found_by_its_name() -> None:
+    assert run("Remove-ClusterCheckpoint Gate -CheckpointName *Pay -Force").unresolved
+    verdict = run(f"Remove-ClusterCheckpoint -CheckpointName software\\pay -Force; {EDIT}")
     assert not verdict.unresolved
     assert "unprotected" in [str(write.fate) for write in verdict.writes]
 

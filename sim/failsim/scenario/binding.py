@@ -74,7 +74,7 @@ def bind(cmdlet: Cmdlet, arguments: Iterable[Argument]) -> Bound:
             positional.append(argument)
             continue
         parameter = _resolve(cmdlet, argument)
-        if parameter is None and cmdlet.others is not None:
+        if not parameter and cmdlet.others is not None:
             problem = f"{cmdlet.name} has no parameter {show('-' + argument.name)}"
             raise BindingError(Code.UNKNOWN_PARAMETER, problem + hint(argument.name, cmdlet.modelled), argument)
         if parameter in cmdlet.switches or parameter in COMMON_SWITCHES.values():
@@ -100,8 +100,8 @@ def bind(cmdlet: Cmdlet, arguments: Iterable[Argument]) -> Bound:
     return bound
 
 
-def _resolve(cmdlet: Cmdlet, argument: Argument) -> str | None:
-    """The parameter with this name, alias or prefix. The cmdlet's own win over common ones. Raises BindingError."""
+def _resolve(cmdlet: Cmdlet, argument: Argument) -> str:
+    """The parameter with this name, alias or prefix, or "". Own ones win over common ones. Raises BindingError."""
     typed = argument.name.lower()
     own = cmdlet.spellings
     if typed in own:
@@ -120,7 +120,7 @@ def _resolve(cmdlet: Cmdlet, argument: Argument) -> str | None:
             raise BindingError(Code.AMBIGUOUS_PARAMETER, problem, argument, *found)
         if found:
             return found[0]
-    return None
+    return ""
 
 
 def _switch_value(cmdlet: Cmdlet, parameter: str, argument: Argument) -> Any:
@@ -135,7 +135,7 @@ def _switch_value(cmdlet: Cmdlet, parameter: str, argument: Argument) -> Any:
 
 def _with_value(cmdlet: Cmdlet, parameter: str, argument: Argument, rest: list[Argument]) -> Argument:
     """The parameter with the next argument as its value, which is removed from `rest`. Raises BindingError."""
-    if rest and rest[0].name and rest[0].value is NO_VALUE and _resolve(cmdlet, rest[0]) is None:
+    if rest and rest[0].name and rest[0].value is NO_VALUE and not _resolve(cmdlet, rest[0]):
         word = f"-{rest[0].name}"  # it only looks like a parameter
         rest[0] = Argument("", word, word, value_offset=rest[0].offset)
     if not rest or rest[0].name:

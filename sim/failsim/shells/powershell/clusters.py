@@ -303,25 +303,26 @@ def _change_each(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
         change(shell, stage, arguments)
 
 
-def _remove_checkpoints(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
-    """`Remove-ClusterCheckpoint`. Without -ResourceName, or with a pattern, it removes all that match (assumed)."""
+def _remove_checkpoint(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+    """`Remove-ClusterCheckpoint`. Without -ResourceName, the checkpoint is found by its name. Raises Unclear."""
     key = text_of(given.get("CheckpointName"))
-    if not key or ("ResourceName" in given and not has_wildcards(key)):
+    if "*" in key or "?" in key:
+        raise _unclear("a wildcard in -CheckpointName")
+    if not key or "ResourceName" in given:
         change(shell, stage, given)
         return
     query = _command("", OnResource(ResourceVerb.CHECKPOINTS, None, name=key), given)
-    shell.frames.append(Then("checkpoints to remove", [stage, given], Look(query, shell.node, instant=True)))
+    shell.frames.append(Then("checkpoint to remove", [stage, given], Look(query, shell.node, instant=True)))
 
 
-def _remove_checkpoints_then(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
-    assert shell.answer is not None
-    wanted = text_of(given.get("ResourceName")).lower()
-    found = [one for one in map(handed, shell.answer.things) if wanted in ("", text_of(one.get("Resource")).lower())]
-    if not found:
-        why = shell.answer.output if shell.answer.error else "no checkpoint has that name"
-        pass_over(shell, stage.call.text, why, stage.call.line)
-    for checkpoint in reversed(found):
-        change(shell, stage, _with_input(stage.does, given, checkpoint)[0])
+def _remove_checkpoint_then(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+    answer = shell.answer
+    assert answer is not None
+    if len(answer.things) == 1:
+        change(shell, stage, _with_input(stage.does, given, handed(answer.things[0]))[0])
+        return
+    why = f"{len(answer.things)} resources have a checkpoint of that name; add -ResourceName"
+    pass_over(shell, stage.call.text, answer.output if answer.error else why, stage.call.line)
 
 
 def change(shell: Shell, stage: Stage, given: dict[str, Any], *, writes: bool = True) -> None:
@@ -415,7 +416,7 @@ _CHANGES = {
     "Stop-Cluster": _cluster,
     "Start-Cluster": _cluster,
     "Add-ClusterGenericServiceRole": _role,
-    "Remove-ClusterCheckpoint": _remove_checkpoints,
+    "Remove-ClusterCheckpoint": _remove_checkpoint,
 }
 
 
@@ -499,6 +500,6 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {known.name: take for kno
 THEN: dict[str, Callable[..., None]] = {
     "looked": _looked_then,
     "changed": _changed_then,
-    "checkpoints to remove": _remove_checkpoints_then,
+    "checkpoint to remove": _remove_checkpoint_then,
     "property of": _property_then,
 }
