@@ -216,3 +216,21 @@ def test_a_number_that_may_be_hexadecimal_is_not_read_as_decimal(steps, data):
     verdict = run(steps)
     assert (bool(verdict.unresolved), bool(verdict.writes)) == (data is None, data is not None)
     assert verdict.to_json()["registry"]["LIC2"][KEY]["Seats"] == (data or 50)
+
+
+@pytest.mark.parametrize(("sentence", "lines"), [(SENTENCE, []), ("Tell the users of the Print Role.", [3])])
+def test_with_two_roles_the_node_must_own_the_one_that_the_sentence_names(sentence, lines):
+    other = (
+        "    Print Role:\n      preferred_owners: [LIC2]\n      resources: {Spooler: {checkpoints: ['SOFTWARE\\P']}}\n"
+    )
+    two = failsim.loads(
+        CLUSTER.replace("registry:\n  all:\n", f"{other}registry:\n  all:\n    HKLM\\SOFTWARE\\P: {{A: 1}}\n")
+    )
+    text = f"1. Get-ClusterGroup 'Print Role'\n2. On LIC1: {EDIT}\n3. {sentence}"
+    verdict = failsim.run(failsim.runbook("ticket.txt", two, text=text))
+    assert [each.location.line for each in verdict.unresolved if "would be lost" in each.why] == lines
+
+
+@pytest.mark.parametrize(("query", "lines"), [("select @@servername", []), ("exec xp_regwrite @a", [2])])
+def test_a_test_with_a_command_is_ignored_if_the_command_is_harmless(query, lines):
+    assert unresolved(f'1. {EDIT}\n2. Test with sqlcmd -S LICVS,14330 -Q "{query}"') == lines

@@ -429,7 +429,7 @@ def test_plain_words_for_an_operation_are_run_where_it_is_sure_what_they_mean(st
 @pytest.mark.parametrize(
     ("sentence", "is_remark"),
     [
-        ("Approved by J. Doe.", True),
+        ("Saturday 22:00 - 23:00, executed by J. Doe.", True),
         ('Test with sqlcmd -S SQL1VS,14330 -Q "select @@servername"', True),
         ("Add the trace flag to the startup parameters", True),
         ("Add the trace flag to the startup parameters as well", False),

@@ -23,7 +23,10 @@ def next_look(answers: Sequence[Answer], nodes: Sequence[str]) -> Look | None:
 
 
 def exposure(guess: Guess, answers: Sequence[Answer], ticket: str) -> str:
-    """Why an edit would be lost where a sentence is; empty if it would be kept. `ticket`: its text in lower case."""
+    """Why an edit would be lost where a sentence is; empty if it would be kept. `ticket`: its text in lower case.
+
+    The node must own one of the checkpointed resources that the sentence names, or else that the ticket names.
+    """
     resources, checkpoints = answers[-len(_QUESTIONS) :]
     if checkpoints.error is not None:
         return "the cluster is not running"
@@ -32,13 +35,16 @@ def exposure(guess: Guess, answers: Sequence[Answer], ticket: str) -> str:
     offline = next((each for each in covered if each.get("State") != "Online"), None)
     if offline is not None:
         return f"{offline.get('Name')} is not online"
-    named = [each for each in covered if any(name.lower() in ticket for name in _names(each, keys))]
-    for nodes in guess.places:
-        for resource in named or covered:
-            owner = resource.get("OwnerNode").get("Name")
-            if not any(node == owner or node.startswith(OWNER) for node in nodes):
-                there = "a node that does" if nodes[0].startswith("<") else f"{nodes[0]}, which does"
-                return f"the ticket is on {there} not own {resource.get('Name')}"
+    own, named = (
+        [each for each in covered if any(name.lower() in text for name in _names(each, keys))]
+        for text in (guess.text.lower(), ticket)
+    )
+    meant = own or named or covered
+    for nodes in guess.places if meant else ():
+        owners = {each.get("OwnerNode").get("Name") for each in meant}
+        if not any(node in owners or node.startswith(OWNER) for node in nodes):
+            there = "a node that does" if nodes[0].startswith("<") else f"{nodes[0]}, which does"
+            return f"the ticket is on {there} not own {meant[0].get('Name')}"
     return ""
 
 

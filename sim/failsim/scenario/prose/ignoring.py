@@ -17,6 +17,7 @@ from failsim.scenario.prose.doing import does
 from failsim.scenario.prose.lexicon import CHANGES, words_of
 from failsim.scenario.prose.lines import FENCE
 from failsim.scenario.prose.page import Page
+from failsim.scenario.side_effects import is_harmless
 from failsim.scenario.words import Names
 
 _SETTING_UP = re.compile(
@@ -34,12 +35,14 @@ _SETTING_UP = re.compile(
 _AS_IT_IS = re.compile(
     r"\b(?:leave|keep)(?:\s+[\w()]+){1,5}?\s+(?:running|online)\b"
     r"|\bthe\s+\w+\s+(?:is|are)\s+(?:already\s+on\s+(?:both|all)\s+nodes|on\s+(?:both|all)\s+nodes\s+already)\b"
-    r"|\Aaffected\s+\w+:",
+    r"|\Aaffected\s+\w+:|\b(?:approved|requested|executed)\s+by(?-i:(?:\s+[A-Z][a-z]*\.?){1,3})\Z",
     re.IGNORECASE,
 )
 """Phrases that describe things as they are, and ask for no action."""
 
-_FILLERS = words_of("<node> <role> <resource> and then now please on the that node nodes active other both two : , . !")
+_FILLERS = words_of("""
+    <node> <role> <resource> <clock> and then now please on the that node nodes active other both two : , . !
+""")
 
 _COURTESY = re.compile(
     r"(?i:(?:hi|hello|hey|dear|good\s+(?:morning|afternoon|evening|luck)|(?:many\s+)?thanks|thank\s+you|cheers"
@@ -61,7 +64,8 @@ _ELSEWHERE = re.compile(r"\bas\s+(?:described|documented|shown|explained)\s+in\b
 _ASSIGNMENT = re.compile(
     r"\W*(?:(?i:make sure|ensure)\s+(?:that\s+)?)?(\w+)(?:\s*[:=]|\s+(?:is|must be)\s(?=\d))\s*\S+\s*"
 )
-_LOOKS = re.compile(r"\W*(?:check|verify|confirm|note|look|read|compare|export)\b", re.IGNORECASE)
+_LOOKS = re.compile(r"\W*(?:check|test|verify|confirm|note|look|read|compare|export)\b", re.IGNORECASE)
+_TEST_WITH = re.compile(r"(?:test|check|verify)\s+with\s+(\w+(?:\s+[-/]\w+(?:\s+(?:\"[^\"]*\"|[\w,.:]+))?)+)", re.I)
 _POLITE = words_of("please then now next also finally first afterwards")
 _OPENS = words_of("run execute copy")
 """Verbs of the lexicon that usually lead to a command, or work on files."""
@@ -77,6 +81,8 @@ def is_commentary(said: Said, names: Names, every: str, *, step: bool) -> bool:
     words = talk.words(said.clause, names, commands)
     if talk.repeats_commands(said.clause, names, commands) or (said.title and _names_a_setting(said.clause, every)):
         return True
+    if _is_harmless_test(said.clause):
+        return True
     rest = _AS_IT_IS.sub(" ", _SETTING_UP.sub(" ", said.clause))
     if not said.title and _is_action(said, rest, words, every):
         return False
@@ -86,6 +92,15 @@ def is_commentary(said: Said, names: Names, every: str, *, step: bool) -> bool:
         return True
     others = [part for part in clauses(rest) if not _FILLERS.issuperset(talk.words(part, names, commands))]
     return rest != said.clause and all(talk.is_talk(part, names, commands) for part in others)
+
+
+def _is_harmless_test(text: str) -> bool:
+    """Whether a clause is `Test with COMMAND`, and the allow-list has that command with these arguments."""
+    found = _TEST_WITH.fullmatch(text)
+    if found is None:
+        return False
+    name, *arguments = (word.strip('"') for word in re.findall(r'"[^"]*"|\S+', found[1]))
+    return is_harmless(name, arguments)
 
 
 def _names_a_setting(title: str, every: str) -> bool:
