@@ -81,8 +81,9 @@ def is_commentary(said: Said, names: Names, every: str, *, step: bool) -> bool:
     words = talk.words(said.clause, names, commands)
     if talk.repeats_commands(said.clause, names, commands) or (said.title and _names_a_setting(said.clause, every)):
         return True
-    if _is_harmless_test(said.clause):
-        return True
+    if test := _TEST_WITH.fullmatch(said.clause):
+        name, *arguments = (word.strip('"') for word in re.findall(r'"[^"]*"|\S+', test[1]))
+        return is_harmless(name, arguments)
     rest = _AS_IT_IS.sub(" ", _SETTING_UP.sub(" ", said.clause))
     if not said.title and _is_action(said, rest, words, every):
         return False
@@ -92,15 +93,6 @@ def is_commentary(said: Said, names: Names, every: str, *, step: bool) -> bool:
         return True
     others = [part for part in clauses(rest) if not _FILLERS.issuperset(talk.words(part, names, commands))]
     return rest != said.clause and all(talk.is_talk(part, names, commands) for part in others)
-
-
-def _is_harmless_test(text: str) -> bool:
-    """Whether a clause is `Test with COMMAND`, and the allow-list has that command with these arguments."""
-    found = _TEST_WITH.fullmatch(text)
-    if found is None:
-        return False
-    name, *arguments = (word.strip('"') for word in re.findall(r'"[^"]*"|\S+', found[1]))
-    return is_harmless(name, arguments)
 
 
 def _names_a_setting(title: str, every: str) -> bool:

@@ -36,10 +36,11 @@ _REGISTRY = re.compile(r"[\"']?(?:\\\\|HK[A-Z_]+\b|\S+\.reg\b)", re.IGNORECASE)
 
 _ARGUMENTS = re.compile(
     r"""\s/v\s+\S.*\s/[dt]\s | \s/t\s+REG_ | \s-(?:Value|PropertyType)\s+\S
-    | \s/(?:offline|online|moveto|\w+checkpoints?)\b | \bwin_(?:reg\w+|service)\s*: | \bValueData\s*=""",
+    | \s/(?:offline|online|moveto|\w+checkpoints?)\b | \bwin_(?:reg\w+|service)\s*: | \bValueData\s*=
+    | \bxp_(?:instance_)?reg(?:write|delete)\w*""",
     re.IGNORECASE | re.VERBOSE,
 )
-"""Arguments that only a changing command takes, whatever the command is called; also Ansible's and DSC's."""
+"""Arguments that only a changing command takes, whatever the command is called; also Ansible's, DSC's and SQL's."""
 
 _SIMILAR = 0.82
 _AS_TYPED = str.maketrans(dict(TYPOGRAPHIC))
