@@ -57,6 +57,8 @@ def exists(shell: Shell, path: Any) -> Any:
         return not_modelled(text) if OTHER_PROVIDER.match(text) else files.exists(shell, text)
     if own[1].lower() == "function":
         return shell.run_frame().scope.function(own[2].lower()) is not None
+    if own[1].lower() == "variable" and shell.run_frame().scope.holder(own[2].lower()) is not None:
+        return True  # even if it holds $null
     found = shell.variable(_variable(own))
     return found if type(found) is Unknown else found is not None
 

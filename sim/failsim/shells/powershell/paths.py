@@ -207,15 +207,8 @@ def _drive(shell: Shell, stage: Stage, item: Any) -> None:
 CMDLETS = (
     cmdlet("New-PSDrive", "Name PSProvider Root Description Scope Credential", "Persist", "Name PSProvider Root"),
     cmdlet("Remove-PSDrive", "Name PSProvider Scope LiteralName", "Force", "Name"),
-    cmdlet(
-        "Join-Path", "Path ChildPath AdditionalChildPath Credential", "Resolve", "Path ChildPath AdditionalChildPath"
-    ),
-    cmdlet(
-        "Split-Path",
-        "Path LiteralPath Credential",
-        "Leaf Parent Qualifier NoQualifier LeafBase Extension IsAbsolute Resolve",
-        "Path",
-    ),
+    cmdlet("Join-Path", "Path ChildPath AdditionalChildPath", "", "Path ChildPath AdditionalChildPath"),
+    cmdlet("Split-Path", "Path LiteralPath", "Leaf Parent Qualifier NoQualifier", "Path"),
     cmdlet("Resolve-Path", "Path LiteralPath", "", "Path"),
     cmdlet("Convert-Path", "Path LiteralPath", "", "Path"),
     cmdlet("Set-Location", "Path LiteralPath StackName", "PassThru", "Path"),
