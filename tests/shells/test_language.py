@@ -52,6 +52,10 @@ def verdict_of(text):
         "$h = @{ a = 1 }; $h[$env:WHICH] = 2\nif ($h.a -eq 1) { EDIT }",
         "function f { 1\nEDIT }; f | Select-Object -First 1",
         "\nRemove-Variable $env:WHICH",
+        "Get-Date 2> (\nEDIT)",
+        "\nif ($PID -ne 4242) { EDIT }",
+        "\nif ($PSScriptRoot -like 'D:*') { EDIT }",
+        "#requires -Version 7\nif ($PSVersionTable.PSVersion.Minor -gt 2) { EDIT }",
         "\nSet-Variable x 1 -Option AllScope",
     ],
 )

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.powershell import opaque, values
+from failsim.shells.powershell.reading import version_of
 from failsim.shells.powershell.values import Assumed, Table, Thing, Unknown
 from failsim.shells.windows import ENVIRONMENT, FOLDER, OTHERWISE, otherwise
 
@@ -24,22 +25,39 @@ def environment(name: str) -> Any:
     return ENVIRONMENT.get(name)
 
 
-def _versions(_: Any) -> Table:
-    known = ("PSVersion", values.version("5.1.17763.1")), ("CLRVersion", values.version("4.0.30319.42000"))
+def _is_core(shell: Any) -> bool:
+    """Whether the script requires PowerShell 7. Its remote sessions are those of Windows PowerShell even so."""
+    return shell.node is None and version_of(shell.code.whole.source.text) > 5
+
+
+def _version(shell: Any, of_windows: str) -> Any:
+    if not _is_core(shell):
+        return values.version(of_windows)
+    releases = tuple(values.version(f"7.{minor}.0") for minor in range(7))
+    return Unknown("depends on the release of PowerShell 7, which is not known here", among=releases)
+
+
+def _versions(shell: Any) -> Table:
+    runtime = None if _is_core(shell) else values.version("4.0.30319.42000")
+    known = ("PSVersion", _version(shell, "5.1.17763.1")), ("CLRVersion", runtime)
     hidden = (
         (name, Unknown(f"depends on the {name} of PowerShell, which is not known here"))
         for name in ("PSCompatibleVersions", "BuildVersion", "WSManStackVersion", "SerializationVersion")
     )
-    return Table((*known, ("PSEdition", "Desktop"), *hidden))
+    return Table((*known, ("PSEdition", "Core" if _is_core(shell) else "Desktop"), *hidden))
 
 
-def _host(_: Any) -> Thing:
+def _host(shell: Any) -> Thing:
     sizes = {name: opaque.thing(f"{_SPACE}.Host.Size") for name in ("BufferSize", "WindowSize")}
     window = opaque.thing(f"{_SPACE}.Internal.Host.InternalHostRawUserInterface", "*", **sizes)
     interface = opaque.thing(f"{_SPACE}.Internal.Host.InternalHostUserInterface", RawUI=window)
     colors = opaque.thing("Microsoft.PowerShell.ConsoleHost+ConsoleColorProxy")
-    said = ("Name", "ConsoleHost"), ("Version", values.version(_VERSION)), ("UI", interface), ("PrivateData", colors)
+    said = ("Name", "ConsoleHost"), ("Version", _version(shell, _VERSION)), ("UI", interface), ("PrivateData", colors)
     return Thing(f"{_SPACE}.Internal.Host.InternalHost", said, "$Host")
+
+
+def _located(path: str) -> Assumed:
+    return Assumed(path, "depends on where the script is stored, which is not known here")
 
 
 def invocation(shell: Any, scope: Any = None) -> Thing:
@@ -51,13 +69,13 @@ def invocation(shell: Any, scope: Any = None) -> Thing:
     is_script = source is None or (source.called and not stage.where.body)
     if source is not None and source.file:
         path, name = f"{FOLDER}\\{source.file}", source.file if is_script else name
-    paths = [(each, path) for each in ("Path", "Definition", "Source")] if is_script else [("Path", None)]
+    paths = [(each, _located(path)) for each in ("Path", "Definition", "Source")] if is_script else [("Path", None)]
     said = (
         ("MyCommand", Thing("Command", (("Name", name), *paths), name)),
         ("InvocationName", (stage is not None and stage.call.operator) or typed),
         ("ExpectingInput", stage is not None and bool(stage.kept)),
         ("BoundParameters", shell.variable("psboundparameters")),
-        *(() if is_script else (("ScriptName", path), ("PSCommandPath", path), ("PSScriptRoot", FOLDER))),
+        *(() if is_script else ((each, _located(path)) for each in ("ScriptName", "PSCommandPath"))),
     )
     return Thing("InvocationInfo", said, "")
 
@@ -83,12 +101,14 @@ AUTOMATIC: dict[str, Callable[[Any], Any]] = {
     "error": lambda shell: shell.errors,
     "psitem": lambda shell: shell.variable("_"),
     "psdefaultparametervalues": lambda shell: shell.process.defaults,
-    "psscriptroot": lambda _: FOLDER,
-    "pscommandpath": lambda _: f"{FOLDER}\\change.ps1",
+    "psscriptroot": lambda _: _located(FOLDER),
+    "pscommandpath": lambda _: _located(f"{FOLDER}\\change.ps1"),
     "pwd": lambda shell: shell.process.location[-1],
-    "home": lambda _: "C:\\Users\\Administrator",
-    "pid": lambda _: 4242,
+    "home": lambda _: Assumed("C:\\Users\\Administrator", otherwise("userprofile")),
+    "pid": lambda _: Assumed("4242", "depends on the process ID, which is not known here"),
     "psversiontable": _versions,
+    "psedition": lambda shell: _versions(shell).get("PSEdition"),
+    **dict.fromkeys(("iswindows", "iscoreclr"), lambda shell: _is_core(shell) or None),
     "host": _host,
     "pshome": lambda _: "C:\\Windows\\System32\\WindowsPowerShell\\v1.0",
     **{name.lower(): _not_known(name) for name in ("PSCulture", "PSUICulture", "Profile", "ShellId", "StackTrace")},

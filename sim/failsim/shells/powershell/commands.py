@@ -16,7 +16,6 @@ from failsim.shells.powershell.cmdlets import (
     CMDLETS,
     FINISH,
     LOOKING,
-    NOT_FOLLOWED,
     OWN_BINDING,
     QUIET,
     TAKE,
@@ -66,9 +65,6 @@ def begin(shell: Shell, stage: Stage, piped: bool) -> None:
     stage.does = wanted.name
     if wanted.name not in OWN_BINDING:
         stage.given = bind(shell, stage.call, wanted)
-    for name in NOT_FOLLOWED.get(wanted.name, "").split():
-        if name in stage.given:
-            stage.given["*"] = Unknown(f"depends on -{name} of {wanted.name}, which is not followed")
     action = stage.given.get("ErrorAction")
     stage.action = "" if action is None else text_of(action).lower()
     if stage.action:

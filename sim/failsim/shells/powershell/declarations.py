@@ -36,7 +36,7 @@ def short_names(namespace: str) -> dict[str, str]:
 
 
 class Declarations(Expressions):
-    """The arguments of attributes that contain commands are collected in `in_attributes`."""
+    """The arguments of attributes that contain commands are collected in `not_run`."""
 
     def attribute(self) -> bool:
         """An attribute such as `[CmdletBinding()]`; False if it is a type."""
@@ -53,7 +53,7 @@ class Declarations(Expressions):
             if named is None or named[1]:
                 value = self.expression(one=True)
                 if has_calls(value):
-                    self.in_attributes.append(value)
+                    self.not_run.append(unsupported(found.start(), "attribute", [value]))
                 self.breaks()
             self.another(of="arguments")
         self.breaks()

@@ -106,7 +106,7 @@ def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
         _enter(shell, stage, command)
     elif tool not in PROGRAMS and _CMDLET.fullmatch(given[0]):
         if alters(shell, stage.given.get("Known", given), piped=bool(stage.given.get("Reads"))):
-            remedy = f"if it changes no registry key, service or cluster, pass --harmless {given[0]}"
+            remedy = side_effects.how_to_declare(given[0])
             pass_over(shell, line, Reason(f"what {given[0]} does is not followed", remedy), stage.call.line)
         else:
             shell.prove()
@@ -147,6 +147,8 @@ def alters(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool:
 def _start(shell: Shell, stage: Stage, _: Any) -> None:
     """`Start-Process FILE ARGUMENTS`: what it says goes nowhere; `-PassThru` hands on how it has ended."""
     given = stage.given
+    if text_of(given.get("Verb", "open")).lower() not in ("open", "runas", "runasuser"):
+        raise Unclear(Unknown("depends on this -Verb of Start-Process, which is not modelled"))
     texts = [text_of(word) for word in each(given["ArgumentList"])] if given.get("ArgumentList") is not None else []
     words = [text_of(given.get("FilePath")), *(word.text for text in texts for word in split(text))]
     shell.frames.append(Then("status", [shell.status]))

@@ -14,7 +14,7 @@ import re
 from typing import Any
 
 from failsim.shells.powershell.declarations import Declarations, short_names
-from failsim.shells.powershell.expressions import as_target
+from failsim.shells.powershell.expressions import as_target, has_calls
 from failsim.shells.powershell.scanning import (
     ASSIGNS,
     DASH,
@@ -68,7 +68,7 @@ class Reader(Declarations):
         """A script or what stands in a script block: parameters, and named blocks or statements."""
         self.deeper()
         self.skip(SEPARATORS)
-        outer, self.in_attributes = self.in_attributes, []
+        outer, self.not_run = self.not_run, []
         first: list[Node] = []
         while self.word() == "using" and USING.match(self.text, self.at):
             first.append(self.statement())
@@ -81,7 +81,7 @@ class Reader(Declarations):
             self.breaks()
             params = self.parameters()
         else:
-            self.at, said, self.in_attributes = start, [], []
+            self.at, said, self.not_run = start, [], []
         self.skip(SEPARATORS)
         named: dict[str, list[Node]] = {}
         while (name := self.word()) in _BLOCKS and self.follows("{", len(name)):
@@ -90,10 +90,8 @@ class Reader(Declarations):
             named[name] = self.block(name)
             self.skip(SEPARATORS)
         body = [] if named else self.statements()
-        if self.in_attributes:
-            first.append(unsupported(self.in_attributes[0][1], "attribute", self.in_attributes))
-        next((named[name] for name in _BLOCKS if name in named), body)[:0] = first
-        self.in_attributes = outer
+        next((named[name] for name in _BLOCKS if name in named), body)[:0] = first + self.not_run
+        self.not_run = outer
         self.depth -= 1
         return "script", begin, params, named, body, tuple(said)
 
@@ -127,11 +125,11 @@ class Reader(Declarations):
     def statement(self) -> Node:
         begin = self.at
         if self.sees("["):
-            count = len(self.in_attributes)
+            count = len(self.not_run)
             self.attributes()
             if self.word() not in ("class", "enum"):
                 self.at = begin
-                del self.in_attributes[count:]
+                del self.not_run[count:]
         label = LABEL.match(self.text, self.at)
         if label is not None:
             self.at = label.end()
@@ -517,6 +515,8 @@ class Reader(Declarations):
             self.to_file = "command", begin, "", name, [("value", begin, file), *adds], self.at
             if self.text[begin : self.at].lower() == "$null":
                 self.to_file = "command", begin, "", ("const", begin, "Out-Null"), [], self.at
+        elif has_calls(file):
+            self.not_run.append(unsupported(redirected.start(), "redirection", [file]))
 
     def _command_argument(self) -> Node:
         begin = self.at

@@ -80,7 +80,7 @@ class Scanner:
         self.newer: tuple[str, int] | None = None
         self.to_file: Node | None = None
         self.kinds = dict(defined(text))
-        self.in_attributes: list[Node] = []
+        self.not_run: list[Node] = []  # `unsupported` nodes for the enclosing body
         self.within = ""  # the keyword of the enclosing function, workflow or configuration
 
     def problem(self, problem: str, offset: int | None = None) -> SyntaxProblem:
