@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import failsim
 import pytest
 from failsim.scenario.binding import Argument, bind
 from failsim.scenario.cmdlets import FOLLOWED, cmdlet
@@ -109,3 +110,12 @@ def test_an_error_has_a_code(line: str, code: Code) -> None:
     with pytest.raises(CommandError) as caught:
         plain(line)
     assert caught.value.code is code
+
+
+def test_a_stored_scenario_still_loads_with_confirm_on_a_cmdlet_that_lacks_it():
+    scenario = failsim.loads(
+        "scenario: x\ncluster: {nodes: [A, B], groups: {G: {resources: {R: {}}}}}\n"
+        "steps: [{at: 1s, do: 'Stop-ClusterGroup G -Confirm:$false'}]"
+    )
+    assert failsim.run(scenario).resources["R"]["state"] == "Offline"
+    assert "-Confirm is ignored" in scenario.remarks[0]

@@ -57,7 +57,7 @@ def _scenario(source: Source, document: Item, digest: str) -> Scenario:
     healthy(source, plan, cluster_item, registries)
     until_item = document.get("until")
     until = None if until_item is None else source.time(until_item)
-    steps = Steps(source, plan)
+    steps = Steps(source, plan, stored=True)
     taken = steps.steps(document.get("steps"), until)
     may = tuple(steps.may(item) for item in entries(document.get("may")))
     expected = expect(source, steps, document.get("expect"))

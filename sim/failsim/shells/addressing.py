@@ -5,8 +5,8 @@ from __future__ import annotations
 from failsim.history.account import Entry, Location, Status
 from failsim.scenario.cluster_names import NAME_IT, is_certainly_this, why_other
 from failsim.scenario.command import RegistryRequest, Shell
+from failsim.scenario.side_effects import only_reads
 from failsim.scenario.words import Names, show
-from failsim.shells.harmless import only_reads
 from failsim.shells.machine import Answer, Ask, Enter, Look, Note, PassOver
 from msgspec import Struct
 from msgspec.structs import replace

@@ -13,7 +13,7 @@ from failsim.cluster.generation import SECOND
 from failsim.history.account import Entry, Location, Status
 from failsim.registry import Win32
 from failsim.scenario.command import NodeVerb, OnNode
-from failsim.shells.harmless import only_reads
+from failsim.scenario.side_effects import only_reads
 from failsim.shells.machine import Answer, Ask, End, Enter, Look, Note, PassOver, Pause
 from msgspec import Struct
 from msgspec.structs import replace

@@ -33,11 +33,11 @@ from failsim.scenario.prose.page import RESTARTS, page_of
 from failsim.scenario.prose.places import OWNER
 from failsim.scenario.prose.reading import read
 from failsim.scenario.prose.terminal import session
+from failsim.scenario.side_effects import only_reads
 from failsim.scenario.typed import LEAVES, SESSION, as_in_a_file
 from failsim.scenario.words import Names, find
 from failsim.shells.disks import Disks
 from failsim.shells.exposure import exposure, next_look
-from failsim.shells.harmless import only_reads
 from failsim.shells.machine import Answer, Ask, End, Enter, Look, Machine, Note, PassOver, Pause, Say
 from failsim.shells.starting import start
 from failsim.shells.surroundings import Surroundings

@@ -5,6 +5,7 @@ Errors: `ScenarioError`.
 
 from __future__ import annotations
 
+import re
 from pathlib import PureWindowsPath
 from typing import Any
 
@@ -30,10 +31,12 @@ from failsim.scenario.loading.source import Source, entries, one_or_more
 from failsim.scenario.model import After, App, At, Do, Fault, May, Place, Script, Step
 from failsim.scenario.not_here import PROMPT
 from failsim.scenario.supplied import KEYS, InputError, check_fit, supplied, with_inputs
-from failsim.scenario.words import MoreError
+from failsim.scenario.words import Code, MoreError
 from failsim.shells.starting import SHELLS, start
 from failsim.shells.surroundings import Surroundings, SyntaxProblem, names_of
 from msgspec.structs import replace
+
+_CONFIRM = re.compile(r"-Confirm(?::\s*\$false)?(?!\S)", re.IGNORECASE)
 
 FAULT = ("fault", "node", "resource", "key", "file", "by", "for", "between", *ABOUT_NETWORKS)
 """What a fault is stated with."""
@@ -46,8 +49,10 @@ class _MoreThanPlainError(ScenarioError):
 class Steps:
     """The steps being read, one after the other: what a step makes, later ones may name."""
 
-    def __init__(self, source: Source, plan: ClusterPlan) -> None:
+    def __init__(self, source: Source, plan: ClusterPlan, *, stored: bool = False) -> None:
+        """`stored`: the steps are those of a scenario file, which has to load as it did in every earlier release."""
         self._source = source
+        self._stored = stored
         self.plan = plan
         self.groups: tuple[str, ...] = tuple(plan.groups)
         self.resources: tuple[str, ...] = tuple(plan.resources)
@@ -259,6 +264,12 @@ class Steps:
         try:
             command = parse_command(item.value, names, self._files(item), view)
         except CommandError as error:
+            confirm = _CONFIRM.match(item.value, error.offset) if error.code is Code.UNKNOWN_PARAMETER else None
+            if confirm is not None and self._stored:
+                place = ":".join(map(str, item.place(error.offset)))
+                self._source.remark([f"{self._source.file}:{place}: -Confirm is ignored; this cmdlet does not have it"])
+                without = _part(item, 0, text=item.value[: confirm.start()] + item.value[confirm.end() :])
+                return replace(self._command(without, names, view), text=item.value)
             kind = _MoreThanPlainError if isinstance(error, MoreError) else ScenarioError
             raise kind(self._source.file, *item.place(error.offset), error.problem) from None
         except ValueError as error:

@@ -10,10 +10,9 @@ import re
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from failsim.scenario import harmless_methods, side_effects
+from failsim.scenario import harmless_methods, services, side_effects
 from failsim.scenario.cmdlets import ALIASES
 from failsim.scenario.command_text import PROGRAMS
-from failsim.scenario.net_exe import CLUSTER_SERVICE
 from failsim.shells.powershell import calls, programs
 from failsim.shells.powershell.cmdlets import CMDLETS
 from failsim.shells.powershell.compiling import Compiler
@@ -65,7 +64,8 @@ def command_may_change(shell: Shell, name: str, arguments: Sequence[tuple[str, A
         return piped or not paths or any(_may_be_key(shell, path) for path in paths)
     if cmdlet.endswith("-Service"):
         names = _targets(arguments, "Name", "ServiceName")
-        return piped or not names or any(_may_be_clustered(shell, each) for each in names)
+        displayed = any(_abbreviates(parameter, "DisplayName") for parameter, _ in arguments)
+        return piped or displayed or not names or any(_may_be_clustered(shell, each) for each in names)
     return True
 
 
@@ -102,8 +102,13 @@ def _may_be_key(shell: Shell, path: Any) -> bool:
 def _may_be_clustered(shell: Shell, name: Any) -> bool:
     if type(name) is Unknown or any(mark in text_of(name) for mark in "*?[ "):
         return True
-    names = shell.surroundings.names
-    return text_of(name).lower() in (*CLUSTER_SERVICE, *map(str.lower, (*names.services, *names.resources)))
+    names, text = shell.surroundings.names, text_of(name)
+    is_it = text.lower().__eq__
+    return bool(
+        text.lower() in services.CLUSTER_SERVICE
+        or services.clustered(text, names)
+        or services.doubt_about(text, is_it, names, display=False)
+    )
 
 
 # --- from the syntax tree -----------------------------------------------------------------------------------

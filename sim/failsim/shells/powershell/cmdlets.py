@@ -43,9 +43,7 @@ from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Trouble, Unknown, each, text_of
 from failsim.shells.reasons import Reason
 
-__all__ = ["BEGIN", "CMDLETS", "FINISH", "LOOKING", "NOT_FOLLOWED", "OWN_BINDING", "QUIET", "TAKE", "THEN"]
-
-NOT_FOLLOWED = {"Split-Path": "LeafBase Extension IsAbsolute"}
+__all__ = ["BEGIN", "CMDLETS", "FINISH", "LOOKING", "OWN_BINDING", "QUIET", "TAKE", "THEN"]
 
 OWN_BINDING = frozenset({"Where-Object", "Write-Output", "Write-Host", *QUIET, *LOOKING})
 """Cmdlets that take their arguments as they come."""
