@@ -18,6 +18,8 @@ from msgspec.structs import replace
 
 NO_EVIDENCE = "failsim did not run it and cannot tell why"
 ONLY_ROUTINES = Reason("the file only defines routines, and nothing calls them", "add a line that calls the routine")
+GUESSED = "guessed"
+"""The code of a reason that rests on an assumed answer or an assumed success."""
 
 Reasons = tuple[tuple[int, str, int], ...]
 """Sets of points, each with its reason and the line of the procedure that led to their file."""
@@ -45,6 +47,7 @@ class Evidence(Struct, frozen=True):
 
     `ahead`: changes that were neither read nor jumped over. `pending`: read, and still without evidence.
     `reported`: on a line that a `PassOver` has named. `called_at`: the procedure's line that led here last.
+    `doubted`: changes that a guess has led past; they are unresolved unless they run at another time.
     """
 
     ahead: int
@@ -54,6 +57,12 @@ class Evidence(Struct, frozen=True):
     reported: int = 0
     skipped: Reasons = ()
     missed: Reasons = ()
+    doubted: Reasons = ()
+
+    @property
+    def unresolved(self) -> int:
+        """The points that have a reason to be unresolved."""
+        return _union(self.missed) | _union(self.doubted) & ~self.executed
 
 
 class Account:
@@ -70,7 +79,7 @@ class Account:
     def key(self) -> object:
         """What the verdict depends on. Whether a point was executed or skipped decides only about warnings."""
         debts = (
-            (source.file, source.line or 0, found.ahead, found.pending, _union(found.missed), found.reported)
+            (source.file, source.line or 0, found.ahead, found.pending, found.unresolved, found.reported)
             for source, found in self._evidence.items()
         )
         return tuple(sorted(debt for debt in debts if any(debt[2:])))
@@ -115,9 +124,15 @@ class Account:
             self._skip(source, _points(source, (each for node in nodes for each in commands_in(node))), why)
 
     def _skip(self, source: Source, points: int, why: str) -> None:
-        found = self._evidence[source]
-        skipped = _with(found.skipped, points, why, found.called_at)
-        self._evidence[source] = replace(found, pending=found.pending & ~points, skipped=skipped)
+        found = self._skipped(source, points, why)
+        self._evidence[source] = replace(found, pending=found.pending & ~points)
+
+    def _skipped(self, source: Source, points: int, why: str) -> Evidence:
+        found, inventory = self._evidence[source], source.inventory
+        if code_of(why) == GUESSED:
+            changes = (points | inventory.behind(points)) & inventory.changes
+            return replace(found, doubted=_with(found.doubted, changes, why, found.called_at))
+        return replace(found, skipped=_with(found.skipped, points, why, found.called_at))
 
     def miss(self, source: Source, nodes: Iterable[Node | None], why: str) -> None:
         """These commands did not run, and nothing shows that this was meant."""
@@ -138,11 +153,10 @@ class Account:
 
     def jump(self, source: Source, after: int, last: int, why: str, *, routine: bool) -> None:
         """Execution jumps over the lines after `after`, up to `last`. Only the top level of a file vouches for them."""
-        if (found := self._evidence.get(source)) is not None:
-            inventory = source.inventory
-            over = inventory.between(after, last)
-            skipped = _with(found.skipped, over & inventory.following(after), why, found.called_at)
-            self._evidence[source] = replace(found, ahead=found.ahead & ~(0 if routine else over), skipped=skipped)
+        if source in self._evidence:
+            over = source.inventory.between(after, last)
+            found = self._skipped(source, over & source.inventory.following(after), why)
+            self._evidence[source] = found if routine else replace(found, ahead=found.ahead & ~over)
 
     def abandon(self, source: Source, after: int, why: str) -> None:
         """A failure keeps execution from going on after this line."""
@@ -186,6 +200,8 @@ def _outcome(source: Source, found: Evidence, number: int) -> tuple[Status, str,
         return Status.UNRESOLVED, NO_EVIDENCE, found.called_at
     if point & (found.executed | inventory.jumps):
         return None
+    if (doubted := _reason(found.doubted, point)) is not None:
+        return Status.UNRESOLVED, *doubted
     if (skipped := _reason(found.skipped, point)) is not None:
         return Status.NOT_REACHED, *skipped
     if point & inventory.behind(_union(found.missed) | found.pending):

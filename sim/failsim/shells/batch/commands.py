@@ -12,7 +12,7 @@ from failsim.history.account import Entry, Status
 from failsim.shells.batch import arithmetic, doubt, expanding, loops, marks, variables
 from failsim.shells.batch.filters import missing
 from failsim.shells.batch.parsing import BLANK, DRIVE, If, Plain, Test, label_of
-from failsim.shells.batch.programs import run_program
+from failsim.shells.batch.programs import carry, run_program
 from failsim.shells.batch.state import (
     CONSOLE,
     Letters,
@@ -25,7 +25,6 @@ from failsim.shells.batch.state import (
     supply,
     words_of,
 )
-from failsim.shells.copying import carried
 from failsim.shells.disks import Written
 from failsim.shells.machine import Ask, Note
 from failsim.shells.reasons import MISSING_FILE, Reason, prefixed, stopped
@@ -66,6 +65,7 @@ def _echo(shell: Shell, rest: str, line: int) -> Ask | None:
 
 
 def _set(shell: Shell, rest: str, line: int) -> Ask | None:
+    shell.guess_kept = bool(shell.guess)
     rest = rest.lstrip(" \t")
     option = rest[:2].lower()
     if option == "/a":
@@ -129,6 +129,7 @@ def _ask(shell: Shell, text: str, line: int) -> Ask | None:
         return Note(Entry(Status.ASSUMED, shell.location(line), f"set /p {text}", f"the answer is {answer!r}"))
     if CONFIRMS.search(prompt):
         shell.set(name, "Y")
+        shell.guess, shell.guess_kept = f"the answer on line {line} is 'Y'", True
         return None
     why = Reason("it asks for what only whoever runs it knows; taken as empty", supply(name))
     return shell.pass_over(line, f"set /p {text}", why)
@@ -194,7 +195,7 @@ def _goto(shell: Shell, rest: str, line: int) -> Ask | None:
     shell.stack.append(replace(text, at=at + 1))
     stands = tuple(shell.stack), shell.variables, shell.locals, shell.status, shell.texts, shell.disks.files
     if shell.jumps.get(at) == stands:
-        return shell.end(1, f"it does not come to an end: line {at + 1} is repeated and changes nothing")
+        return shell.cut_off(1, f"it does not come to an end: line {at + 1} is repeated and changes nothing")
     shell.jumps = {**shell.jumps, at: stands}
     return None
 
@@ -298,6 +299,7 @@ def _holds(shell: Shell, test: Test, left: str, right: str, *, alone: bool = Fal
         case "defined":
             return bool(value)
         case "errorlevel":
+            shell.consult_status()
             number = arithmetic.whole(status)
             return status if number is None else number >= (arithmetic.whole(left) or 0)
         case "cmdextversion":
@@ -345,7 +347,7 @@ def _carries(tool: str) -> Inner:
     """`copy`, `move`, `ren`, `del` and their like: what they do to files."""
 
     def run(shell: Shell, rest: str, _: int) -> None:
-        shell.disks, shell.status = carried(tool, words_of(rest), shell.surroundings, shell.disks, shell.node)
+        carry(shell, tool, words_of(rest))
 
     return run
 

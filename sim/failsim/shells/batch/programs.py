@@ -78,8 +78,7 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
         shell.status, output = FILTERS[tool](shell, [word.text for word in split(marked)[1:]])
         return shell.say(output, line, text) if output else None
     if tool in TOOLS:
-        given = [word.text for word in words[1:]]
-        shell.disks, shell.status = carried(tool, given, shell.surroundings, shell.disks, shell.node)
+        carry(shell, tool, [word.text for word in words[1:]])
         return None
     if shell.call_file(marked, line, comes_back=False):
         return None
@@ -87,6 +86,12 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
     if _is_allowed(shell, marked):
         return None
     return shell.pass_over(line, text, _unsupported(text, f"what '{tool}' changes is not known here"))
+
+
+def carry(shell: Shell, tool: str, words: list[str]) -> None:
+    """Copy, move or delete files. Most files are not simulated, so the exit code is assumed."""
+    shell.disks, status = carried(tool, words, shell.surroundings, shell.disks, shell.node)
+    shell.assume(status, f"{tool} ends with exit code {status}")
 
 
 def _unsupported(text: str, why: str) -> Reason:
@@ -105,7 +110,7 @@ def _look(shell: Shell, tool: str, *, asks: bool = False) -> None:
 
     `asks`: its exit status says what it has found.
     """
-    shell.status = 0
+    shell.assume(0, f"{tool} succeeds")
     mark = shell.unknown(f"depends on what {tool} finds, which is not known here")
     if shell.out != CONSOLE:
         shell.write(mark, shell.out)
@@ -330,7 +335,8 @@ def _choice(shell: Shell, text: str, _: list[Word], __: int) -> Ask | None:
     listed = re.search(r"/c(?!s\b)[:\s]*(\w+)", text, re.IGNORECASE)
     keys = listed[1].upper() if listed else "YN"
     if len(keys) == 1 or ("Y" in keys and set(keys) <= set("YNCQ")):
-        shell.status = max(keys.find("Y"), 0) + 1
+        at = max(keys.find("Y"), 0)
+        shell.assume(at + 1, f"the answer to 'choice' is {keys[at]!r}")
     else:
         shell.unsure(shell.unknown("depends on which key is pressed at 'choice', which is not known"))
     return None
@@ -435,6 +441,7 @@ def _iisreset(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
 def _sqlcmd(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     if not _is_allowed(shell, text):
         return shell.pass_over(line, text, _unsupported(text, "what a statement does to the server is not modelled"))
+    _look(shell, "sqlcmd")
     return None
 
 

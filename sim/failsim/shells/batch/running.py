@@ -62,7 +62,7 @@ class Batch(Shell):
         """Start one program for another shell, which has already read its command line."""
         self.current = Plain(text, line)
         first = programs.run_program(self, text, line)
-        asks = () if first is None else (first,)
+        asks: tuple[Ask, ...] = () if first is None else (first,)
         if self.current is not None and programs.alters(self, text):
             asks = (*asks, Note(Entry(Status.UNRESOLVED, Location(line), text, NO_EVIDENCE)))
         self.current, self.waiting = None, (*asks, *self.waiting)
@@ -111,7 +111,7 @@ class Batch(Shell):
         self.asks += 1
         if self.asks > MOST_ASKS:
             self.asks = 0  # what is left to be said is asked as well
-            return self.end(1, f"it does not come to an end: it has asked for {MOST_ASKS:,} things")
+            return self.cut_off(1, f"it does not come to an end: it has asked for {MOST_ASKS:,} things")
         try:
             for _ in range(MOST_STEPS):
                 if self.waiting:
@@ -136,8 +136,8 @@ class Batch(Shell):
         except expanding.LengthError:
             return self.end(255, f"line {self.line} is longer than cmd takes ({expanding.LONGEST:,} characters)")
         except (RecursionError, MemoryError, OverflowError):
-            return self.end(255, f"line {self.line} makes something larger than any procedure needs")
-        return self.end(1, f"it does not come to an end: line {self.line} is repeated and changes nothing")
+            return self.cut_off(255, f"line {self.line} makes something larger than any procedure needs")
+        return self.cut_off(1, f"it does not come to an end: line {self.line} is repeated and changes nothing")
 
     # --- the stack
 
@@ -154,6 +154,8 @@ class Batch(Shell):
                 else:
                     doubt.leave_out(self, self.status.mark, *commands)
             case Next(by=by, commands=commands, letters=letters):
+                if by != "&":
+                    self.consult_status()
                 if by == "&" or (by == "&&") == (self.status == 0):
                     self._in_turn(by, commands, letters)
                 else:
@@ -210,6 +212,7 @@ class Batch(Shell):
             self.leave(text)
             return
         self.stack.append(replace(text, at=text.at + 1))
+        self.guess = self.guess if self.guess_kept else ""
 
         def expand(line: str) -> str:
             return expanding.percent(line, self.look, text.arguments, batch=text.batch, given=text.given)

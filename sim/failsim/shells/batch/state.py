@@ -10,14 +10,15 @@ import re
 from pathlib import PureWindowsPath
 from typing import Any, Protocol, Self
 
-from failsim.history.account import Location
+from failsim.history.account import Entry, Location, Status
 from failsim.scenario.command import Command, CompareKeys, QueryKey
+from failsim.scenario.side_effects import only_reads
 from failsim.shells.batch import expanding, marks, variables
-from failsim.shells.batch.account import NO_EVIDENCE, Account, Source
+from failsim.shells.batch.account import GUESSED, NO_EVIDENCE, Account, Source
 from failsim.shells.batch.parsing import BLANK, For, Node, Plain
 from failsim.shells.disks import MOST_TEXT, Disks, Written, text_of
 from failsim.shells.inputs import Inputs
-from failsim.shells.machine import Answer, Ask, End, Enter, Machine, PassOver, Say
+from failsim.shells.machine import Answer, Ask, End, Enter, Machine, Note, PassOver, Say
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason, stopped
 from failsim.shells.surroundings import Surroundings
 from msgspec import Struct
@@ -161,6 +162,12 @@ class Unsure(int):
     mark = ""
 
 
+class Guessed(int):
+    """An exit status that is assumed; `what` says what is assumed."""
+
+    what = ""
+
+
 class Inner(Machine, Protocol):
     """A script of another shell, which says at its end what it has written."""
 
@@ -179,6 +186,7 @@ class Shell:
     `jumps`: how it stood when it last jumped to a line, since it was told something.
     `untold`: it has asked for its arguments, and changed nothing so far. `reached`: the line of the last command.
     `current`: the command that is being started, until there is evidence for it. `closing`: the last asks.
+    `guess`: an assumption that the current statement depends on; `guess_kept`: so does all up to the next change.
     """
 
     __slots__ = (
@@ -192,6 +200,8 @@ class Shell:
         "disks",
         "errors",
         "folders",
+        "guess",
+        "guess_kept",
         "inner",
         "inner_file",
         "inner_line",
@@ -231,7 +241,8 @@ class Shell:
         self.account.open(script.source, 0)
         self.current: Plain | For | None = None
         self.closing: tuple[Ask, ...] = ()
-        self.inner_file = ""
+        self.inner_file = self.guess = ""
+        self.guess_kept = False
         self.variables = {name.lower(): (name.upper(), value) for name, value in inputs.environment.items()}
         self.locals: tuple[tuple[dict[str, tuple[str, str]], bool], ...] = ()
         self.disks = Disks(surroundings.names.nodes)
@@ -284,6 +295,7 @@ class Shell:
             self.waiting,
             self.untold,
             self.account.key(),
+            (bool(self.guess), self.guess_kept, isinstance(self.status, Guessed)),
         )
 
     def end(self, status: int, why: str = "") -> Ask:
@@ -300,7 +312,32 @@ class Shell:
         self.inner = None
         return End(status, why) if left is None else left
 
+    def cut_off(self, status: int, why: str) -> Ask:
+        """End a script that has reached a limit of the interpreter. It is unresolved even if no change follows."""
+        text, line = self.text, self.line
+        asked = self.end(status, why)
+        if not isinstance(asked, End) or text is None:
+            return asked
+        self.waiting = (asked,)
+        return Note(Entry(Status.UNRESOLVED, text.location(line), text.lines[text.at - 1].strip(), why))
+
     # --- evidence for the account
+
+    def assume(self, status: int, what: str) -> None:
+        """The last command is assumed to have ended with this status."""
+        self.status = Guessed(status)
+        self.status.what = what
+
+    def consult_status(self) -> None:
+        """The current statement depends on the error level."""
+        if isinstance(self.status, Guessed):
+            self.guess = self.guess or self.status.what
+
+    def _unless_guessed(self, why: str) -> str:
+        """A guess may lead a script to its changes, but not past them."""
+        if not self.guess:
+            return why
+        return Reason(f"{why}, if {self.guess}", "check a copy of the script without that condition", GUESSED)
 
     def executed(self) -> None:
         """The current command has had its effect."""
@@ -317,7 +354,7 @@ class Shell:
     def skip(self, why: str, *nodes: Node | None) -> None:
         """Known facts keep these commands from running."""
         if (text := self.text) is not None:
-            self.account.skip(text.source, nodes, why)
+            self.account.skip(text.source, nodes, self._unless_guessed(why))
 
     def miss(self, why: str, *nodes: Node | None) -> None:
         """These commands do not run, and nothing shows that this was meant."""
@@ -334,7 +371,7 @@ class Shell:
         if isinstance(task, Text):
             if failed:
                 self.account.abandon(task.source, task.at, why)
-            self.account.jump(task.source, task.at, len(task.lines), why, routine=task.routine)
+            self.account.jump(task.source, task.at, len(task.lines), self._unless_guessed(why), routine=task.routine)
         else:
             (self.miss if failed else self.skip)(why, *_left_of(task))
 
@@ -367,6 +404,7 @@ class Shell:
         if folded in self.variables:
             return self.variables[folded][1] or None
         if folded == "errorlevel":
+            self.consult_status()
             return self.status.mark if isinstance(self.status, Unsure) else str(self.status)
         if folded == "cd" and self.folders[-1]:
             return self.folders[-1]
@@ -428,7 +466,7 @@ class Shell:
         while self.stack:
             task = self.stack.pop()
             if isinstance(task, Text) and to is not None:
-                self.account.jump(task.source, task.at, to, why, routine=task.routine)
+                self.account.jump(task.source, task.at, to, self._unless_guessed(why), routine=task.routine)
             else:
                 self._give_up(task, why, failed=failed)
             if isinstance(task, Restore | Apart):
@@ -594,6 +632,8 @@ class Shell:
         asked = command.request if isinstance(command.request, QueryKey | CompareKeys) else None
         self.stack.append(Told(always, asked, line, command.text))
         self.executed()
+        if not only_reads(command):
+            self.guess, self.guess_kept = "", False
         return Enter(command, self.label(line), self.node, location=self.location(line))
 
     def pass_over(self, line: int, text: str, why: str, status: int = 0) -> Ask:
