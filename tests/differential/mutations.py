@@ -70,7 +70,7 @@ MUTATIONS: dict[str, Any] = {
         "_try", lambda body, catches, final: (body, [(kinds, []) for kinds, _ in catches], final)
     ),
     "finally: not compiled": _rewritten("_try", lambda body, catches, _: (body, catches, None)),
-    "trap: handler not run": patch.dict(STEPS, {"trap": lambda _, frame, __: frame.values.pop()}),
+    "trap: handler not run": patch.dict(STEPS, {"trap": lambda _, frame, *__: frame.values.pop()}),
     "named-blocks: not compiled": _replaced(Part, "section"),
     "named-blocks: not run": patch.dict(STEPS, {"section": _nothing}),
     "subexpression: is null": _replaced(
