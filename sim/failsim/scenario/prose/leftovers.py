@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
+from failsim.scenario.not_here import PROMPT
 from failsim.scenario.prose.commands import Claim, Instruction, Left, Said, begins, changing
 from failsim.scenario.prose.ignoring import is_courtesy
 from failsim.scenario.prose.page import Page
@@ -76,6 +77,8 @@ def _resemblances(page: Page, typed: Sequence[Instruction], talk: Sequence[Said]
     """The lines with something like a changing command that is not run. `Notes.account` deals with exact commands."""
     every, ignored = "\n".join(each.text for each in typed), {each.line for each in talk}
     for at, line in enumerate(map(str.strip, page.lines)):
+        prompt = PROMPT.match(line)
+        line = line if prompt is None or line[prompt.end() :] not in every else ""
         if not line or line in every or echoes(line) or (REMARK.match(line) and at + 1 not in ignored):
             continue
         for each in typed:
