@@ -160,8 +160,54 @@ def test_a_file_of_functions_needs_a_call():
     assert run(text).passed is None
     called = run(text, call="Set-Port -Port 8080")
     assert (called.passed, port(called), [each.location.line for each in called.not_reached]) == (True, 8080, [3])
-    assert run(text, call="Get-Date").passed is None
+    with pytest.raises(failsim.ScenarioError, match="names no function of the file; it defines Set-Port, Undo"):
+        run(text, call="Set-Prot 1")
+    assert run(f"Import-Module FailoverClusters\n{text}", call="Get-Date").passed is None
     assert run(f"{text}\nexit 0", call="Set-Port 1").passed is None
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        r"Remove-Item C:\Temp\a.log, KEY\Laef*",
+        r"Remove-Item KEY\Laef, C:\Temp\a.log -ErrorAction SilentlyContinue",
+        r"Set-ItemProperty KEY\Leaf, KEY\Laef* -Name A -Value 2",
+        r"Remove-ItemProperty KEY\Leaf -Name A, B*",
+    ],
+)
+def test_one_target_does_not_hide_another_that_is_missing(command):
+    assert [each.location.line for each in run(f"EDIT\n{command}").unresolved] == [2]
+
+
+@pytest.mark.parametrize(
+    "moves",
+    [
+        r"Push-Location KEY\Leaf -StackName a; Push-Location HKLM:\SOFTWARE; Pop-Location -StackName A",
+        r"Push-Location -StackName a; cd KEY\Leaf; Push-Location C:\; Set-Location -StackName a; Pop-Location",
+        r"Push-Location KEY\Leaf; Push-Location C:\ -StackName a; Pop-Location",
+    ],
+)
+def test_location_stacks_are_separate(moves):
+    verdict = run(f"Set-Location KEY\n{moves}\nSet-ItemProperty . Port 7")
+    assert (verdict.passed, port(verdict)) == (True, 7)
+
+
+@pytest.mark.parametrize("hour", ["(Get-Date).Hour", "(Get-Date -Format HH)", "[datetime]::Now.TimeOfDay.Hours"])
+def test_the_time_of_day_is_unknown(hour):
+    assert [each.location.line for each in run(f"EDIT\nif ({hour} -ge 22) {{ STOP }}").unresolved] == [2]
+
+
+def test_a_write_through_an_opened_key_of_windows_is_judged():
+    opens = r"$k = [Microsoft.Win32.Registry]::LocalMachine.OpenSubKey('SYSTEM\CurrentControlSet\Control\Lsa', $true)"
+    verdict = run(f"{opens}\n$k.SetValue('A', 1)\n$k.Close()")
+    assert [write["fate"] for write in verdict.to_json()["writes"]] == ["unprotected"]
+    assert (len(verdict.assumptions), list(verdict.unresolved)) == (1, [])
+    assert run(f"{opens}\nEDIT\nif ($k) {{ STOP }}").passed is None
+
+
+def test_an_error_of_powershell_in_a_pasted_session_is_no_command():
+    verdict = run("PS C:\\> EDIT\nSet-ItemProperty : Der Zugriff ist nicht erlaubt.", "session.txt")
+    assert verdict.passed is None
 
 
 def test_the_account_is_not_in_the_history(monkeypatch):

@@ -36,6 +36,12 @@ class Described(Struct, frozen=True):
         found = windows.has_key(key, self.listed, self.services)
         return found if self.collected is None else found or None
 
+    def may_lack(self, key: KeyPath) -> bool:
+        """Whether a key may be in the scenario only because `import` adds it to a node on which it was not read."""
+        if self.collected is None or self.listed.at(key) is None or self.has_key(key) is not None:
+            return False
+        return not any(key.covers(top) and self.listed.at(top) is not None for top in self.collected)
+
     def has_more(self, key: KeyPath) -> bool:
         """Whether the real key may have values and subkeys that the simulated one lacks."""
         if self.collected is not None:

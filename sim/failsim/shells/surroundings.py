@@ -7,7 +7,7 @@ from pathlib import PureWindowsPath
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, physical, read_hive
-from failsim.registry.placeholders import PLACEHOLDER, is_placeholder
+from failsim.registry.placeholders import NOT_COLLECTED, PLACEHOLDER, is_placeholder
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.scenario.command import CompareKeys, QueryKey
 from failsim.scenario.services import running_services
@@ -124,6 +124,10 @@ class Surroundings(Struct, frozen=True):
         if asked.search is not None and asked.search.data and self._hides_data(key, asked.name):
             return found or None, HIDDEN_DATA
         if found:
+            rows = [row for row in output.splitlines() if "REG_" in row]
+            unread = all(NOT_COLLECTED in row for row in rows)
+            if unread and ((rows and asked.name is not None) or self.described(node).may_lack(physical(key))):
+                return None, why
             if more and (asked.name is None or asked.search is not None or asked.recurse):
                 return True, why
             return True, HIDDEN_DATA if PLACEHOLDER.search(output) else ""

@@ -77,7 +77,7 @@ def tells(lines: Sequence[str]) -> bool:
             return True
         if _PROFILE.match(line) or ASKS_WHERE.fullmatch(typed) or SHELL.fullmatch(typed):
             return True
-        if _RULE.fullmatch(line) or _REFUSED.match(line) or _IN_TROUBLE.match(line):
+        if _RULE.fullmatch(line) or echoes(line):
             return True
     return False
 

@@ -16,8 +16,10 @@ from failsim.shells.powershell.values import (
     Trouble,
     text_of,
 )
+from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 
 ALREADY_THERE = "ERROR_ALREADY_EXISTS"
+NO_TARGET = Reason("it found nothing to change", DESCRIBE_INPUT)
 
 # --- asking -------------------------------------------------------------------------------------------------
 
@@ -77,6 +79,12 @@ def complain_of_answer(shell: Shell, stage: Stage, hands_on: Any = None) -> None
         shell.complain(Trouble(name, text, kind), stage.action, shown=True)
     elif hands_on is not None:
         shell.write([hands_on], stage.out)
+
+
+def miss_target(shell: Shell, stage: Stage, error: str = "") -> None:
+    """One target of a command does not exist. The command is unresolved, whatever becomes of its other targets."""
+    why = Reason(f"it fails: {error}", DESCRIBE_INPUT) if error else NO_TARGET
+    shell.evidence[stage.call.source].miss(stage.call.point, why)
 
 
 def what_if(stage: Stage) -> bool:

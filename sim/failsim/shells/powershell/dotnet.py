@@ -18,12 +18,13 @@ from failsim.scenario.command import (
     Request,
     SetValue,
 )
+from failsim.shells import machine
 from failsim.shells.machine import NOT_THERE
 from failsim.shells.powershell import calls, members
 from failsim.shells.powershell.asking import enter, look
 from failsim.shells.powershell.data import KINDS, by_itself, data, in_kind, key_thing
 from failsim.shells.powershell.frames import Run, Stage
-from failsim.shells.powershell.paths import absent, around, below, hidden, peek, target
+from failsim.shells.powershell.paths import absent, around, below, hidden, is_placeholder_key, peek, target
 from failsim.shells.powershell.remote import node_of
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
@@ -170,15 +171,25 @@ def _opened_then(shell: Shell, frame: Run, key: KeyPath, node: str | None, writa
     assert answer is not None
     if answer.error is not None and answer.error != NOT_THERE:
         raise Trouble("IOException", answer.output or str(answer.error), "System.IO.IOException")
-    frame.values[-1] = (
-        key_thing(answer.things[0], around(shell, node), node)
-        if answer.things
-        else hidden(shell, key, node=node)
-        if absent(shell, key, node)
-        else None
-    )
-    if answer.things:
+    known = around(shell, node)
+    if answer.things and not is_placeholder_key(shell, answer.things[0], node):
+        frame.values[-1] = key_thing(answer.things[0], known, node)
         frame.values[-1].put(members.WRITABLE, writable)
+    elif answer.things or absent(shell, key, node):
+        frame.values[-1] = unknown = hidden(shell, key, node=node)
+        if writable and (answer.things or known.described().is_left_out(key)):
+            empty = machine.Thing("RegistryKey", {"Path": str(key), "Values": {}, "Keys": ()})
+            unknown.among = None, key_thing(empty, known, node)
+            unknown.among[1].put(members.WRITABLE, writable)
+    else:
+        frame.values[-1] = None
+
+
+def written_to(of: Any, method: str) -> Any:
+    """The object of a method call. A key that may not exist is assumed to exist when the method writes to it."""
+    if type(of) is Unknown and method in ("setvalue", "createsubkey"):
+        return next((case for case in of.among if isinstance(case, Thing) and case.kind == members.KEY), of)
+    return of
 
 
 def _read_anew_then(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any]) -> None:

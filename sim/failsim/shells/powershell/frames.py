@@ -100,13 +100,17 @@ class Process:
     """What a PowerShell has for itself. `drives`: the keys where its own begin, by their names in small letters.
 
     `scope`: what the blocks that were sent to it have set; `defaults`: its `$PSDefaultParameterValues`.
+    `location`: the default location stack, then the current location. `stacks`: the named ones, by lowercase name.
+    `stack`: the name of the one in use; empty for the default stack.
     """
 
-    __slots__ = ("closed", "defaults", "drives", "environment", "location", "scope")
+    __slots__ = ("closed", "defaults", "drives", "environment", "location", "scope", "stack", "stacks")
 
     def __init__(self) -> None:
         self.environment: dict[str, Any] = {}
         self.location: list[str] = [FOLDER]
+        self.stack = ""
+        self.stacks: dict[str, tuple[str, ...]] = {}
         self.drives: dict[str, str] = {}
         self.scope = Scope(None)
         self.defaults = Table()

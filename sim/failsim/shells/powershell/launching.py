@@ -12,6 +12,7 @@ from failsim.shells.powershell import functions
 from failsim.shells.powershell.binding import Argument
 from failsim.shells.powershell.compiling import Code, Compiler
 from failsim.shells.powershell.frames import Invocation, Stage, Then
+from failsim.shells.powershell.inventory import COMMAND
 from failsim.shells.powershell.parameters import refused
 from failsim.shells.powershell.reading import read
 from failsim.shells.powershell.state import Shell
@@ -24,6 +25,7 @@ CALL = "--call"
 """The file name in the locations of that text."""
 
 _NAME = re.compile(r"-([A-Za-z_]\w*)(?::(.*))?", re.DOTALL)
+_LOADERS = frozenset(["import-module", "ipmo", "invoke-expression", "iex"])
 _CONSTANTS = {"$true": True, "$false": False, "$null": None}
 
 
@@ -38,10 +40,23 @@ def launch(shell: Shell) -> None:
             raise SyntaxProblem(f"{CALL} is not valid PowerShell: {problem.problem}", 0) from None
         last = code.whole.source.line(len(code.whole.source.text.rstrip()))
         call = Compiler(inputs.call, last, file=CALL).script(tree)
+        source = code.whole.source
+        if not source.functions.keys() & call.whole.source.inventory.uses and not _may_load_functions(source):
+            raise SyntaxProblem(_no_function(source), 0)
         shell.evidence_of(call.whole.source).enter(call.body)  # so that it is missed if the script ends before
         shell.frames.insert(0, Then("call", [call]))
     if code.parameters or inputs.arguments:
         _bind(shell, code, inputs.arguments)
+
+
+def _may_load_functions(source: Compiler) -> bool:
+    """Whether a script can get functions that its own text does not define."""
+    dots = any(point.kind == COMMAND and point.node[2] == "." for point in source.inventory.points)
+    return dots or not _LOADERS.isdisjoint(source.inventory.uses)
+
+
+def _no_function(source: Compiler) -> str:
+    return f"{CALL} names no function of the file; it defines {', '.join(source.functions.values()) or 'none'}"
 
 
 def _bind(shell: Shell, code: Code, words: Sequence[str]) -> None:
@@ -93,8 +108,7 @@ def _call(shell: Shell, code: Code) -> None:
     """Run the text of `--call`, after the script itself. Raises Trouble if it names none of the script's functions."""
     shell.call(code, shell.root, shell.result)
     if not any(shell.root.function(name) for name in code.whole.source.inventory.uses):
-        known = ", ".join(shell.code.whole.source.functions.values()) or "none"
-        raise refused(f"{CALL} names no function of the file; it defines {known}")
+        raise refused(_no_function(shell.code.whole.source))
 
 
 THEN: dict[str, Callable[..., None]] = {"call": _call, "validate arguments": _validate}

@@ -41,6 +41,7 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
     from failsim.shells.powershell import doubt, evaluated  # noqa: PLC0415 - they need all cmdlets
 
     low = name.lower()
+    of = dotnet.written_to(of, low)
     unknown = next((one for one in (of, *given) if type(one) is Unknown), None)
     kind = text_of(of).lower().removeprefix("system.") if static and isinstance(of, Kind) else ""
     if opaque.is_harmless(of, low):

@@ -9,8 +9,10 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.registry import KeyPath, physical
+from failsim.registry.placeholders import NOT_COLLECTED
 from failsim.scenario.command import Command, Listing, QueryKey, Target
 from failsim.scenario.command import Shell as Tool
+from failsim.shells import machine
 from failsim.shells.machine import Look
 from failsim.shells.powershell.asking import look
 from failsim.shells.powershell.binding import cmdlet
@@ -89,6 +91,12 @@ def absent(shell: Shell, key: KeyPath, node: str | None = None) -> Any:
     return found
 
 
+def is_placeholder_key(shell: Shell, found: machine.Thing, node: str | None = None) -> bool:
+    """Whether the real node may lack a key that the simulated one has."""
+    key, values = KeyPath.parse(found.properties["Path"]), found.properties["Values"].values()
+    return all(value.plain() == NOT_COLLECTED for value in values) and around(shell, node).described().may_lack(key)
+
+
 def hidden(shell: Shell, key: KeyPath, name: str = "", node: str | None = None) -> Unknown:
     """What the scenario does not describe of a key, or a value in it that the scenario does not list."""
     return Unknown(around(shell, node).described().reason(physical(key), name))
@@ -149,8 +157,20 @@ def _split_path(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _location(shell: Shell, stage: Stage, item: Any) -> None:
-    paths = paths_of(stage, item)
+    paths, process = paths_of(stage, item), shell.process
+    name = text_of(stage.given.get("StackName", process.stack)).lower()
+    saved = process.stacks.get(name, ())
     match stage.does:
+        case "Pop-Location" | "Set-Location" if name and not saved and "StackName" in stage.given:
+            raise Trouble("Argument", f"Cannot find location stack '{name}'.", "System.ArgumentException")
+        case "Set-Location" if "StackName" in stage.given:
+            process.stack = name
+        case "Pop-Location" if name:
+            saved = saved or (process.location[-1],)
+            process.location[-1], process.stacks = saved[-1], {**process.stacks, name: saved[:-1]}
+        case "Push-Location" if name:
+            process.stacks = {**process.stacks, name: (*saved, process.location[-1])}
+            process.location[-1] = _whole_path(shell, paths[0]) if paths else process.location[-1]
         case "Get-Location":
             shell.write([path_info(shell.process.location[-1])], stage.out)
         case "Pop-Location":

@@ -28,7 +28,7 @@ from failsim.scenario.command import (
 )
 from failsim.shells import machine
 from failsim.shells.powershell import drives, operators, wildcards
-from failsim.shells.powershell.asking import complain_of_answer, enter, look, typed, what_if
+from failsim.shells.powershell.asking import complain_of_answer, enter, look, miss_target, typed, what_if
 from failsim.shells.powershell.binding import cmdlet
 from failsim.shells.powershell.data import NAMES, by_itself, data, key_thing, name_of, value_for, values_thing
 from failsim.shells.powershell.frames import Stage, Then
@@ -38,6 +38,7 @@ from failsim.shells.powershell.paths import (
     around,
     below,
     hidden,
+    is_placeholder_key,
     key_of,
     path_info,
     paths_of,
@@ -115,6 +116,8 @@ def _wildcard_then(shell: Shell, stage: Stage, pattern: KeyPath, then: str) -> N
     found, more = wildcards.matches(shell, pattern)
     if more is not None:
         _undescribed(shell, stage, more)
+    elif not found and not _reads(stage) and not what_if(stage):
+        miss_target(shell, stage)
     for thing in reversed(found):
         shell.frames.append(Then(then, [stage, KeyPath.parse(thing.properties["Path"]), thing]))
 
@@ -260,9 +263,12 @@ def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.T
         if found is not None and has_wildcards(wanted):
             if around(shell).has_more(key):
                 _undescribed(shell, stage, key)
+            elif not names:
+                miss_target(shell, stage)
         elif not names:
             names, missing = [name_of(wanted)], _no_path(key) if found is None else _no_property(key, wanted)
             if _tolerates(shell, stage, key):
+                miss_target(shell, stage, missing.text)
                 shell.complain(missing, stage.action)
                 continue
         more = [(name, text_of(stage.given[name])) for name in ("NewName", "Destination") if name in stage.given]
@@ -319,7 +325,9 @@ def _get_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.
 
 def _get_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing | None) -> None:
     found = _found(shell, key, thing, stage)
-    if found is not None:
+    if found is not None and _reads(stage) and is_placeholder_key(shell, found):
+        shell.write([hidden(shell, key)], stage.out)
+    elif found is not None:
         shell.write([key_thing(found, around(shell))], stage.out)
 
 
@@ -403,9 +411,13 @@ def _tested_then(shell: Shell, stage: Stage, key: KeyPath, is_pattern: bool, kin
         there = False
     elif is_pattern:
         found, more = wildcards.matches(shell, key)
-        there = bool(found) or (more is not None and hidden(shell, more))
+        real = [thing for thing in found if not is_placeholder_key(shell, thing)]
+        more = wildcards.root_of(key) if found else more
+        there = bool(real) or (more is not None and hidden(shell, more))
     elif not there:
         there = absent(shell, key)
+    elif answer.things and is_placeholder_key(shell, answer.things[0]):
+        there = hidden(shell, key)
     shell.write([there], stage.out)
 
 
@@ -464,6 +476,7 @@ def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing
         _found(shell, key, thing, stage)
         return
     if missing is not None and _tolerates(shell, stage, key):
+        miss_target(shell, stage, missing.text)
         shell.complain(missing, stage.action)
         return
     if not key.names and stage.does in ("Rename-Item", "Copy-Item", "Move-Item"):

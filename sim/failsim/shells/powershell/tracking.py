@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from failsim.shells.powershell import changes
+from failsim.shells.powershell.asking import NO_TARGET
 from failsim.shells.powershell.binding import arguments
 from failsim.shells.powershell.compiling import Code
 from failsim.shells.powershell.frames import Stage, Then
@@ -17,7 +18,6 @@ from failsim.shells.powershell.values import Block, each
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 
 NO_INPUT = Reason("its pipeline had no input", DESCRIBE_INPUT)
-_NO_TARGET = Reason("it found nothing to change", DESCRIBE_INPUT)
 _RUNS_EACH_BLOCK = ("ForEach-Object", "Where-Object", *changes.RUNS_BLOCKS)
 
 
@@ -48,7 +48,7 @@ def _settle(shell: Shell, stage: Stage) -> None:
     elif stage.given.get("WhatIf"):
         evidence.skip(point, "-WhatIf is in effect")
     else:
-        evidence.miss(point, _NO_TARGET)
+        evidence.miss(point, NO_TARGET)
 
 
 def miss_blocks(shell: Shell, stage: Stage, codes: tuple[Code, ...], why: str) -> None:
