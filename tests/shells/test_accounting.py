@@ -86,6 +86,8 @@ def test_a_command_that_is_not_reached_is_a_warning(text, line, why):
         ("@().ForEach({\nEDIT })", 2, "empty"),
         ("try { Get-Item KEY\\No -ea Stop\nEDIT } catch { }", 2, "an error on line 1"),
         ("try { Get-Item KEY\\No -ea Stop } catch { return } finally { 1 }\nEDIT", 2, "after an error"),
+        ("if (!$Port) { Write-Error 'Pass -Port'; return }\nSTOP", 2, "after an error: Pass -Port"),
+        ("if (!$Port) { Write-Error 'Pass -Port'; exit }\nSTOP", 2, "after an error: Pass -Port"),
         ("if (1 / 0) {\nSTOP }", 2, "an error on line 1"),
         ("$unused = {\nEDIT }", 2, "never run"),
         ("1 | Format-Table @{ Expression = {\nEDIT } }", 2, "never run"),

@@ -20,6 +20,8 @@ VALID = [
     "data d -SupportedCommand a, b { 'x' }",
     "${x}?.y; ${x}?[0]; $a = ($b)?1:2; $x.M($a ?? 1); [a]::M[int](1)",
     "(x) 4>&1 > a 2> b; while ($true) { break $label }",
+    "$a[$b -as [int]].Add(1); $a[ $b -as [int] ]; $a = $b -is [int] ? 1 : 2",
+    "[DSCLocalConfigurationManager()]\nconfiguration C { Node a { Settings { RefreshMode = 'Push' } } }",
 ]
 
 

@@ -72,7 +72,10 @@ class Described(Struct, frozen=True):
     def remedy(self, key: KeyPath) -> str:
         """How the user can make the key known."""
         if self.collected is None:
-            return f"list {as_typed(key)} and its values under 'registry:' in the cluster file"
+            listing = f"list {as_typed(key)} and its values under 'registry:' in the cluster file"
+            if self.listed.at(key) is None or not windows.has_more(key):
+                return listing
+            return f"{listing}; if the script enumerates the key, collect the cluster with -Keys '{as_typed(key)}'"
         return f"collect the cluster again with -Keys '{as_typed(key)}'"
 
     def _is_collected(self, key: KeyPath) -> bool:

@@ -203,7 +203,8 @@ def _asks_for_one(words: list[str], names: Names) -> bool:
     """Whether `net user NAME`, `sc qc SERVICE` and their like look for something that may not be there."""
     if tool_of(Word(words[0], 0)) == "sc":
         return len(words) > 2 and find(words[-1], ("clussvc", *names.services)) is None
-    return len(words) == 3 and words[1].lower() in ("user", "localgroup", "group", "view", "use") and words[2][0] != "/"
+    names_one = len(words) == 3 and not words[2].startswith("/")
+    return names_one and words[1].lower() in ("user", "localgroup", "group", "view", "use")
 
 
 def _has(shell: Shell, request: ImportFile | RestoreKey) -> bool:

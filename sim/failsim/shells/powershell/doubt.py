@@ -53,6 +53,7 @@ class Survey:
         self.parameters = {"_", "psitem", "args", "input"} if seen else set()
         self.hands = False
         self._loops = 0
+        self._surveyed: dict[int, tuple[set[str], Survey]] = {}
 
     def of(self, doubt: Doubt) -> Survey:
         self.source: Compiler = doubt.source
@@ -190,11 +191,18 @@ class Survey:
         return bool(self.about) and any(key is not None and str(key).lower().startswith(self.about) for key in keys)
 
     def _function(self, code: Code, *, hands: bool) -> None:
+        """A function is surveyed again only if more of its variables may hold anything than the last time."""
         if code.number in self.seen:
+            self.hands = self.hands or hands
             return
-        inner = Survey(self.shell, self.scope, self.seen | {code.number})
-        inner.parameters |= {*self.parameters, *self.sets, *(each.name.lower() for each in code.parameters)}
-        inner.of(code.whole)
+        open_names = {*self.parameters, *self.sets, *(each.name.lower() for each in code.parameters)}
+        before, inner = self._surveyed.get(code.number, (set(), None))
+        if inner is None or not open_names <= before:
+            open_names |= before
+            inner = Survey(self.shell, self.scope, self.seen | {code.number})
+            inner.parameters |= open_names
+            inner._surveyed = self._surveyed
+            self._surveyed[code.number] = open_names, inner.of(code.whole)
         self.changes.update(inner.changes)
         self.sets |= {name for name in inner.sets if name.startswith(("script:", "global:"))}
         self.hands = self.hands or (hands and inner.hands)

@@ -33,6 +33,8 @@ CHANGEABLE = ("var", "member", "index", "call")
 CHANGES = re.compile(r"[ \t]*(\+\+|--)")
 MEMBER = re.compile(r"\w+")
 TYPE_ARGUMENTS = re.compile(r"\[[A-Za-z][\w.,\[\] ]*\](?=\()")
+_AFTER_TYPE = "\r\n;|&)]},=>*/%?"
+"""No value starts with one of these, so a type in front of it is not a cast."""
 
 
 class Expressions(Scanner):
@@ -157,7 +159,7 @@ class Expressions(Scanner):
                 return self.postfix(("type", begin, name))
             back = self.at
             self.blank()
-            if self.at >= len(self.text) or self.text[self.at] in "\r\n;|)},=>" or self._operator_follows():
+            if self.at >= len(self.text) or self.text[self.at] in _AFTER_TYPE or self._operator_follows():
                 self.at = back
                 return "type", begin, name
             return "cast", begin, name, self.unary()

@@ -32,7 +32,6 @@ from failsim.shells.powershell.scanning import (
     SINGLE,
     UNARY,
     VARIABLE,
-    WORD,
     Node,
     joined,
     unsupported,
@@ -127,7 +126,7 @@ class Reader(Declarations):
         if self.sees("["):
             count = len(self.not_run)
             self.attributes()
-            if self.word() not in ("class", "enum"):
+            if self.word() not in ("class", "enum", "configuration"):
                 self.at = begin
                 del self.not_run[count:]
         label = LABEL.match(self.text, self.at)
@@ -533,11 +532,9 @@ class Reader(Declarations):
                 return "parameter", begin, parameter["name"], None
             self.blank()
             return "parameter", begin, parameter["name"], self.argument()
-        if self.text[self.at] == "@" and re.match(r"@[A-Za-z_]", self.text[self.at :]):
-            name = WORD.match(self.text, self.at + 1)
-            assert name is not None
-            self.at = name.end()
-            return "splat", begin, name[0]
+        if splat := SPLAT.match(self.text, self.at):
+            self.at = splat.end()
+            return "splat", begin, splat[1]
         return "value", begin, self.argument()
 
     def argument(self) -> Node:
@@ -624,6 +621,8 @@ def _holds(value: Node) -> bool:
     return kind in ("var", "index", "member") or (kind in ("cast", "paren") and _holds(parts[-1]))
 
 
+SPLAT = re.compile(r"@(\w+(?::\w+)*)")
+"""A splatted variable can have a scope: `@using:name`, `@script:name`."""
 USING = re.compile(r"using\s+(?:namespace|module|assembly)\s", re.IGNORECASE)
 _BLOCKS = ("begin", "process", "end", "dynamicparam", "clean")
 _SIGNED = "-+$(0123456789.'\" ![@{,"

@@ -183,9 +183,10 @@ class Running(Shell):
     def _meet_unclear(self, unknown: Unknown) -> None:
         """A command is to begin, or the script to jump, by something that is not known."""
         why = prefixed("what it does", unknown.why)
+        top = len(self.frames) - 1
         self.pass_over(self.line(), self._typed() or self._assignment() or f"line {self.line()}", why)
-        if type(self.frames[-1]) is Then and type(self.frames[-2]) is Pipe:
-            self.abandon(self.frames.pop(-2), Cause(why, known=False))
+        if type(self.frames[top]) is Pipe:  # also if the line has been reported before
+            self.abandon(self.frames.pop(top), Cause(why, known=False))
 
     def _assignment(self) -> str:
         """The assignment to a property or an element that runs now; empty if it is none."""

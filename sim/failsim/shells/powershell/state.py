@@ -418,6 +418,8 @@ class Shell:
         if kind == "exit" and signal[1]:
             return Cause(stopped(f"{where} ends the script with exit code {signal[1]}"), known=False)
         error = self.variable("_")
+        if kind in ("return", "exit") and self.errors and _is_reported(self.errors[0]):
+            error = self.errors[0]
         if isinstance(error, Thing) and error.kind.endswith("ErrorRecord"):
             return Cause(f"{where} has '{kind}' after an error: {values.text_of(error)}", known=False)
         opened = (each for frame in self.frames if type(frame) is Run for each in frame.open)
@@ -604,6 +606,12 @@ class Shell:
 def _passed_on(outs: list[Any]) -> list[Any]:
     """What a jump out of an assignment passes on of the output collected so far. `@( )` drops it (recorded)."""
     return [item for out in takewhile(lambda out: type(out) is not Array, outs) for item in out]
+
+
+def _is_reported(record: Any) -> bool:
+    """Whether the script itself has reported this error, with Write-Error."""
+    thrown = record.get("Exception") if isinstance(record, Thing) else None
+    return isinstance(thrown, Thing) and thrown.kind.endswith("WriteErrorException")
 
 
 def _is_loop(opened: tuple[Any, ...], label: str | None) -> bool:

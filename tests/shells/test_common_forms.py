@@ -1,0 +1,58 @@
+"""Forms that are common in administrators' scripts."""
+
+import json
+
+import failsim
+import pytest
+from failsim.shells.powershell.doubt import Survey
+
+from tests.shells.test_accounting import port, run
+
+TABLE = "$edit = @{ Path = 'KEY'; Name = 'Port'; Value = 7 }\n"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Invoke-Command NODE1 { Set-ItemProperty @using:edit }",
+        "function F($edit) { Set-ItemProperty @script:edit }\nF 1",
+    ],
+)
+def test_a_splatted_variable_can_have_a_scope(text):
+    verdict = run(TABLE + text)
+    assert verdict.passed
+    assert port(verdict) == 7
+
+
+def test_an_edit_that_is_splatted_on_a_passive_node_is_lost():
+    assert run(TABLE + "Invoke-Command NODE2 { Set-ItemProperty @using:edit }").passed is False
+
+
+def test_net_accepts_an_empty_argument():
+    assert run('net view "$nothing"\nEDIT').passed
+
+
+def test_a_command_that_cannot_begin_is_abandoned_every_time():
+    verdict = run("$list = 1, (, (Get-Process x))\nforeach ($i in 1, 2) { tool.exe $list }\nEDIT")
+    assert verdict.passed is None
+    assert [each["line"] for each in verdict.to_json()["passed_over"]] == [2]
+
+
+def test_a_function_is_not_surveyed_once_for_every_path_to_it(monkeypatch):
+    surveys, survey = [], Survey.of
+    monkeypatch.setattr(Survey, "of", lambda self, doubt: surveys.append(doubt) or survey(self, doubt))
+    functions = "".join(f"function F{depth} {{ F{depth + 1}; F{depth + 1} }}\n" for depth in range(12))
+    verdict = run(f"function F12 {{ EDIT }}\n{functions}if (Get-Process x) {{ F0 }}")
+    assert verdict.to_json()["passed_over"][0]["line"] == 1
+    assert len(surveys) < 100
+
+
+def test_enumerating_a_key_of_windows_needs_a_collected_cluster():
+    key = "HKLM:\\SYSTEM\\CurrentControlSet\\Control\\Print"
+    listed = {key.replace(":", ""): {"A": 1}}
+    cluster = failsim.loads(
+        json.dumps({"scenario": "Print", "cluster": {"nodes": ["N1"]}, "registry": {"all": listed}})
+    )
+    text = f"Get-ChildItem {key} | Set-ItemProperty -Name A -Value 2"
+    first = failsim.run(failsim.runbook("change.ps1", cluster, text=text)).to_json()["passed_over"][0]
+    assert "collect the cluster with -Keys" in first["remedy"]
