@@ -194,6 +194,28 @@ def test_location_stacks_are_separate(moves):
     assert (verdict.passed, port(verdict)) == (True, 7)
 
 
+@pytest.mark.parametrize(
+    "moves",
+    [
+        r"cd (Get-Content D:\key.txt)",
+        r"if (Test-Path D:\a) { cd Leaf }",
+        r"function Go { cd Leaf }; if (Test-Path D:\a) { Go }; cd ..",
+        r"cd KEY\L*",
+    ],
+)
+def test_a_relative_path_is_unknown_after_an_unknown_change_of_location(moves):
+    verdict = run(f"cd KEY\n{moves}\nSet-ItemProperty . Port 7\nNew-Item Sub\ncd KEY\nSet-ItemProperty . Port 8")
+    assert ([each.location.line for each in verdict.unresolved], port(verdict)) == ([3, 4], 8)
+
+
+def test_the_location_stays_if_the_key_does_not_exist():
+    assert port(run("cd KEY\ncd Laef\nSet-ItemProperty . Port 7")) == 7
+
+
+def test_an_assignment_to_a_registry_path_is_unresolved():
+    assert run("EDIT\n${KEY} = 1").passed is None
+
+
 @pytest.mark.parametrize("hour", ["(Get-Date).Hour", "(Get-Date -Format HH)", "[datetime]::Now.TimeOfDay.Hours"])
 def test_the_time_of_day_is_unknown(hour):
     assert [each.location.line for each in run(f"EDIT\nif ({hour} -ge 22) {{ STOP }}").unresolved] == [2]

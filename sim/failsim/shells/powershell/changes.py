@@ -18,7 +18,7 @@ from failsim.shells.powershell.cmdlets import CMDLETS
 from failsim.shells.powershell.compiling import Compiler
 from failsim.shells.powershell.evaluated import is_module_path
 from failsim.shells.powershell.inventory import COMMAND, METHOD, STATEMENT, Point
-from failsim.shells.powershell.paths import key_of
+from failsim.shells.powershell.paths import MOVES, in_registry, key_of
 from failsim.shells.powershell.scanning import Node
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Kind, Unknown, text_of
@@ -88,6 +88,12 @@ def _targets(arguments: Sequence[tuple[str, Any]], *parameters: str) -> list[Any
 _FILE = re.compile(r"[a-z]:|\\\\|(?:env|variable|function|alias|hkcu):", re.IGNORECASE)
 """How a path begins that is not below HKEY_LOCAL_MACHINE, such as `D:\\Logs`."""
 _CHANGES_LOCATION = ("cd", "chdir", "sl", "set-location", "pushd", "push-location")
+
+
+def may_move_to_key(shell: Shell, cmdlet: str, paths: Sequence[Any]) -> bool:
+    """Whether a command may change the current location to a key, or away from one."""
+    texts = (path.begins if type(path) is Unknown else text_of(path) for path in paths)
+    return cmdlet in MOVES and (in_registry(shell) or not all(map(_FILE.match, texts)))
 
 
 def _may_be_key(shell: Shell, path: Any) -> bool:

@@ -137,6 +137,7 @@ THEN: dict[str, Callable[..., None]] = {
     **saying.THEN,
     **methods.THEN,
     **dotnet.THEN,
+    **paths.THEN,
     **provider.THEN,
     **clusters.THEN,
     **services.THEN,

@@ -18,7 +18,7 @@ from failsim.shells.powershell import calls, changes, tracking, values
 from failsim.shells.powershell.cmdlets import QUIET
 from failsim.shells.powershell.compiling import Code, Compiler, Doubt
 from failsim.shells.powershell.frames import Run, Scope, Stage
-from failsim.shells.powershell.paths import key_of
+from failsim.shells.powershell.paths import forget_location, key_of
 from failsim.shells.powershell.scanning import Node
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Block, Unknown, text_of
@@ -28,6 +28,9 @@ _TO_THE_SHELL = frozenset(
     ["Credential", "ErrorAction", "WarningAction", "ErrorVariable", "Verbose", "Debug", "Encoding", "Description"]
 )
 """Parameters that may hold anything: what a command does is the same."""
+
+_LOCATION = "global:*location"
+"""Stands for the current location among the variables that statements set."""
 
 _SILENT = (*QUIET, "Write-Host", "Write-Error", "Start-Sleep", "Set-Location", "Set-Variable", "Set-ItemProperty")
 
@@ -180,6 +183,8 @@ class Survey:
             words = [changes.value_of(part, self._variable) for part in parts]
             if changes.node_may_change(self.shell, node, self._variable, piped=piped) and not self._is_about(words):
                 self._change(node)
+            if changes.may_move_to_key(self.shell, changes.cmdlet_name(known), words):
+                self.sets.add(_LOCATION)
             self.hands = self.hands or (hands and ALIASES.get(known.lower(), known) not in _SILENT)
         self._each(parts, hands=hands)
 
@@ -271,12 +276,19 @@ def _leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, out: An
     for jump, place in found.jumps.items():
         if not _jump(shell, frame, unknown, jump):
             places.setdefault(place)
-    for name in sorted(found.sets):
-        frame.scope.variables[name.rpartition(":")[2]] = unknown
+    _forget(shell, frame, found, unknown)
     if found.hands:
         shell.write([unknown], out)
     for line, text in sorted(places, reverse=True):
         shell.pass_over(line, text, prefixed("whether it runs", unknown.why), places[line, text])
+
+
+def _forget(shell: Shell, frame: Run, found: Survey, unknown: Unknown) -> None:
+    """Whatever the surveyed statements would have set is unknown from now on."""
+    for name in sorted(found.sets - {_LOCATION}):
+        frame.scope.variables[name.rpartition(":")[2]] = unknown
+    if _LOCATION in found.sets:
+        forget_location(shell, unknown.why)
 
 
 def _jump(shell: Shell, frame: Run, unknown: Unknown, what: str) -> bool:
@@ -302,8 +314,7 @@ def _jump(shell: Shell, frame: Run, unknown: Unknown, what: str) -> bool:
         found.hands = True
     else:
         return False
-    for name in found.sets:
-        frame.scope.variables[name.rpartition(":")[2]] = unknown
+    _forget(shell, frame, found, unknown)
     if found.hands:
         shell.write([unknown], frame.outs[-1])
     return True
@@ -356,6 +367,9 @@ def held(stage: Stage, item: Any) -> Unknown | None:
 
 def depends(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
     """A command does not run, since what it would do is not known: nor is what it would hand on."""
+    paths = [stage.given[name] for name in ("Path", "LiteralPath") if name in stage.given]
+    if changes.may_move_to_key(shell, stage.does, paths or [unknown]):
+        forget_location(shell, unknown.why)
     unknown = Unknown(unknown.why)
     why = prefixed("what it does", unknown.why)
     blocks = [value.code for value in stage.given.values() if isinstance(value, Block)]

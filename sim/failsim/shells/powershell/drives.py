@@ -14,14 +14,12 @@ from typing import Any
 
 from failsim.shells.powershell import files
 from failsim.shells.powershell.frames import Stage
-from failsim.shells.powershell.paths import is_other_root, key_of, not_modelled
+from failsim.shells.powershell.paths import ABSOLUTE, NOT_FOUND, is_other_root, key_of, not_modelled
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import Thing, Trouble, Unknown, text_of
+from failsim.shells.powershell.values import Assumed, Thing, Trouble, Unclear, Unknown, text_of
 from failsim.shells.powershell.wildcards import has_wildcards
 from failsim.shells.reasons import MARK_HARMLESS, Reason, prefixed
 from failsim.shells.surroundings import OTHER_PROVIDER
-
-NOT_FOUND = "System.Management.Automation.ItemNotFoundException"
 
 _OF_SCRIPT = re.compile(r"(env|variable|function):\\?([^*?\[]+)\Z", re.IGNORECASE)
 """One item on the drives that hold what a script has set."""
@@ -37,14 +35,15 @@ _MEANT = re.compile(
 """A key without its colon, or a drive that Windows does not have."""
 
 _OF_USERS = re.compile(r"(?:[\w.]+\\)?(?:registry::)?(?:HKCU|HKU|HKEY_CURRENT_USER|HKEY_USERS)\b", re.IGNORECASE)
-_ABSOLUTE = re.compile(r"[^\\]*:|[\w.]+\\\w+::|\\\\")
 
 
 def _whole(shell: Shell, path: Any) -> str:
-    """A path as text. A relative one is joined to the current location, unless that is a folder."""
+    """A path as text. A relative one is joined to the current location, unless that is a folder. Raises Unclear."""
     text = text_of(path.get("PSPath") or path if isinstance(path, Thing) else path)
     here = shell.process.location[-1]
-    return f"{here}\\{text}" if OTHER_PROVIDER.match(here) and not _ABSOLUTE.match(text) else text
+    if type(here) is Assumed and not ABSOLUTE.match(text):
+        raise Unclear(Unknown(here.why))
+    return f"{here}\\{text}" if OTHER_PROVIDER.match(here) and not ABSOLUTE.match(text) else text
 
 
 def exists(shell: Shell, path: Any) -> Any:

@@ -5,6 +5,7 @@ Sources:  about_Registry_Provider, about_Path_Syntax, about_Locations.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -20,15 +21,21 @@ from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import (
     NOTHING,
+    Assumed,
     Thing,
     Trouble,
+    Unclear,
     Unknown,
     each,
     text_of,
 )
 from failsim.shells.powershell.wildcards import is_pattern, query
 from failsim.shells.surroundings import OTHER_PROVIDER, Surroundings
+from failsim.shells.windows import FOLDER
 from msgspec.structs import replace
+
+NOT_FOUND = "System.Management.Automation.ItemNotFoundException"
+ABSOLUTE = re.compile(r"[^\\]*:|[\w.]+\\\w+::|\\\\")
 
 _OTHERS = ("hkcu", "hkey_current_user", "hkcr", "hkey_classes_root", "hku", "hkey_users", "hkcc", "hkey_current_config")
 
@@ -156,6 +163,47 @@ def _split_path(shell: Shell, stage: Stage, item: Any) -> None:
             shell.write([leaf if stage.given.get("Leaf") else parent], stage.out)
 
 
+MOVES = ("Set-Location", "Push-Location", "Pop-Location")
+
+
+def in_registry(shell: Shell) -> bool:
+    """Whether the current location, or one on a stack, is a key."""
+    process = shell.process
+    places = (*process.location, *(place for stack in process.stacks.values() for place in stack))
+    return any(place.startswith("HKLM:") for place in places)
+
+
+def forget_location(shell: Shell, why: str) -> None:
+    """A change of location was not followed, so relative paths are unknown until the script names a full path."""
+    process, unknown = shell.process, Assumed(FOLDER, why)
+    process.location = [unknown] * len(process.location)
+    process.stacks = {name: (unknown,) * len(stack) for name, stack in process.stacks.items()}
+
+
+def _move(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Set-Location` and `Push-Location` look at a key before they go there. Raises Unclear."""
+    paths = paths_of(stage, item)
+    key = key_of(shell, paths[0]) if paths else None
+    if key is None:
+        _location(shell, stage, item)
+    elif is_pattern(stage, paths[0], key):
+        raise Unclear(Unknown(f"depends on a wildcard in {stage.does}, which is not modelled"))
+    else:
+        peek(shell, target(key), "move", [stage, item, key])
+
+
+def _move_then(shell: Shell, stage: Stage, item: Any, key: KeyPath) -> None:
+    if shell.answer is not None and shell.answer.error == machine.NOT_THERE and absent(shell, key) is False:
+        shell.complain(no_path(key), stage.action)
+    else:
+        _location(shell, stage, item)
+
+
+def no_path(key: KeyPath) -> Trouble:
+    """The error for a key that does not exist."""
+    return Trouble("PathNotFound", f"Cannot find path 'HKLM:\\{key}' because it does not exist.", NOT_FOUND)
+
+
 def _location(shell: Shell, stage: Stage, item: Any) -> None:
     paths, process = paths_of(stage, item), shell.process
     name = text_of(stage.given.get("StackName", process.stack)).lower()
@@ -185,7 +233,9 @@ def _location(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _whole_path(shell: Shell, path: Any) -> str:
-    key = key_of(shell, path)
+    key, here = key_of(shell, path), shell.process.location[-1]
+    if type(here) is Assumed and not ABSOLUTE.match(text_of(path)):
+        return here
     return text_of(path) if key is None else f"HKLM:\\{key}"
 
 
@@ -241,5 +291,7 @@ TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     "Split-Path": _split_path,
     **dict.fromkeys(("New-PSDrive", "Remove-PSDrive"), _drive),
     **dict.fromkeys(("Resolve-Path", "Convert-Path"), _resolve_path),
-    **dict.fromkeys(("Set-Location", "Push-Location", "Pop-Location", "Get-Location"), _location),
+    **dict.fromkeys(("Set-Location", "Push-Location"), _move),
+    **dict.fromkeys(("Pop-Location", "Get-Location"), _location),
 }
+THEN: dict[str, Callable[..., None]] = {"move": _move_then}

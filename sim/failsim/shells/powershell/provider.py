@@ -34,12 +34,14 @@ from failsim.shells.powershell.data import NAMES, by_itself, data, key_thing, na
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.members import MORE
 from failsim.shells.powershell.paths import (
+    NOT_FOUND,
     absent,
     around,
     below,
     hidden,
     is_placeholder_key,
     key_of,
+    no_path,
     path_info,
     paths_of,
     target,
@@ -145,12 +147,8 @@ def _found(shell: Shell, key: KeyPath, thing: machine.Thing | None, stage: Stage
         among = (None, more) if type(there) is Unknown else ()
         shell.write([Unknown(why, among=among, about=str(key).lower())], stage.out)
         return None
-    shell.complain(Trouble("PathNotFound", said, drives.NOT_FOUND) if said else _no_path(key), stage.action)
+    shell.complain(Trouble("PathNotFound", said, NOT_FOUND) if said else no_path(key), stage.action)
     return None
-
-
-def _no_path(key: KeyPath) -> Trouble:
-    return Trouble("PathNotFound", f"Cannot find path 'HKLM:\\{key}' because it does not exist.", drives.NOT_FOUND)
 
 
 def _no_property(key: KeyPath, name: str) -> Trouble:
@@ -266,7 +264,7 @@ def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.T
             elif not names:
                 miss_target(shell, stage)
         elif not names:
-            names, missing = [name_of(wanted)], _no_path(key) if found is None else _no_property(key, wanted)
+            names, missing = [name_of(wanted)], no_path(key) if found is None else _no_property(key, wanted)
             if _tolerates(shell, stage, key):
                 miss_target(shell, stage, missing.text)
                 shell.complain(missing, stage.action)
@@ -471,7 +469,7 @@ def _made_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
 
 def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing | None) -> None:
     """Remove, clear, set, copy, move or rename a key."""
-    missing = _no_path(key) if _looked_at(shell, thing) is None else None
+    missing = no_path(key) if _looked_at(shell, thing) is None else None
     if what_if(stage):
         _found(shell, key, thing, stage)
         return

@@ -534,6 +534,9 @@ class Shell:
             if space == "env":
                 self.process.environment[plain] = None if value is None else converted("string", value)
                 return value
+            if space == "hklm" or space in self.process.drives:
+                self.pass_over(self.line(), f"${{{name}}} = ...", "an assignment to a registry path is not supported")
+                return value
             if space in ("script", "global"):
                 scope = scope.root
             elif space not in ("local", "private", "variable"):
