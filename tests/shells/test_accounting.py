@@ -216,9 +216,10 @@ def test_an_assignment_to_a_registry_path_is_unresolved():
     assert run("EDIT\n${KEY} = 1").passed is None
 
 
-@pytest.mark.parametrize("hour", ["(Get-Date).Hour", "(Get-Date -Format HH)", "[datetime]::Now.TimeOfDay.Hours"])
-def test_the_time_of_day_is_unknown(hour):
-    assert [each.location.line for each in run(f"EDIT\nif ({hour} -ge 22) {{ STOP }}").unresolved] == [2]
+@pytest.mark.parametrize("hour", ["(Get-Date).Hour", "[int](Get-Date -Format HH)"])
+def test_the_time_of_day_comes_from_the_scenario(hour):
+    verdict = run(f"EDIT\nif ({hour} -ge 22) {{ STOP }}")
+    assert (verdict.passed, [each.location.line for each in verdict.not_reached]) == (True, [2])
 
 
 def test_a_write_through_an_opened_key_of_windows_is_judged():

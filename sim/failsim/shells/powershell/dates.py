@@ -56,10 +56,10 @@ def shown(date: Date, form: str) -> str:
 
 
 def written(date: Date, form: str) -> str:
-    """The date as a text: one with the day or time of the run is another one in reality."""
+    """The date as a text: one with the day of the run is another one in reality."""
     text = shown(date, form)
-    fields = {part[4][0] for part in _PART.finditer(_NAMED.get(form, form)) if part[4]}
-    return Assumed(text, DAY if fields & set("yMd") else TIME, marks=True) if fields and is_today(date) else text
+    has_day = any(part[4] and part[4][0] in "yMd" for part in _PART.finditer(_NAMED.get(form, form)))
+    return Assumed(text, DAY, marks=True) if has_day and is_today(date) else text
 
 
 _UNIX = {"Y": "yyyy", "y": "yy", "m": "MM", "d": "dd", "H": "HH", "I": "hh", "M": "mm", "S": "ss", "T": "HH:mm:ss"}
@@ -72,7 +72,6 @@ def from_unix(form: str) -> str | None:
 
 
 DAY = "depends on the day on which it runs"
-TIME = "depends on the time of day at which it runs"
 
 
 def _shown(part: re.Match[str], moment: datetime) -> str:

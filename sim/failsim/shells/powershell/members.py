@@ -211,8 +211,6 @@ def _properties(of: Thing) -> Array:
 def _of_date(of: Date, name: str) -> Any:
     if name in ("year", "month", "day", "dayofyear", "dayofweek") and dates.is_today(of):
         return Unknown("depends on the day on which it runs")
-    if name in ("hour", "minute", "second", "millisecond", "timeofday") and dates.is_today(of):
-        return Unknown(dates.TIME)
     moment = dates.when(of)
     whole = {
         "year": moment.year, "month": moment.month, "day": moment.day, "hour": moment.hour, "minute": moment.minute,
