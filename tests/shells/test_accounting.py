@@ -8,6 +8,7 @@ from failsim.history.account import STOPPED, Location
 from failsim.history.lines import digest
 from failsim.shells.accounting import marked_lines
 from failsim.shells.powershell import closing, running
+from msgspec.structs import replace
 
 KEY = "SOFTWARE\\Contoso\\S"
 CLUSTER = failsim.loads(
@@ -98,6 +99,7 @@ def test_a_command_that_is_not_reached_is_a_warning(text, line, why):
         ("if ((Read-Host 'Continue?') -ne 'yes') { exit }\nSTOP", 2, "Read-Host"),
         ("try { Get-Process x -ea Stop } catch {\nSTOP }", 2, "if Get-Process on line 1 does not fail"),
         ("try { Get-Service Other -ErrorAction Stop } catch { $none = 1 }\nif ($none) { STOP }", 2, "does not fail"),
+        ("if ((Get-ItemProperty HKLM:\\Cluster).ClusterName) {\nSTOP }", 2, "ClusterName"),
         ("Get-Process x; if (!$?) {\nSTOP }", 2, "Get-Process"),
         ("Set-ItemProperty KEY\\No* A 1", 1, "nothing to change"),
         ("Import-Module .\\Missing.psm1", 1, "not beside the script"),
@@ -217,8 +219,11 @@ def test_an_assignment_to_a_registry_path_is_unresolved():
 
 
 @pytest.mark.parametrize("hour", ["(Get-Date).Hour", "[int](Get-Date -Format HH)"])
-def test_the_time_of_day_comes_from_the_scenario(hour):
-    verdict = run(f"EDIT\nif ({hour} -ge 22) {{ STOP }}")
+def test_the_time_of_day_is_a_guess_unless_the_scenario_states_it(hour):
+    text = expanded(f"EDIT\nif ({hour} -ge 22) {{ STOP }}")
+    assert "starts_at" in run(text).unresolved[0].why
+    at_noon = replace(CLUSTER, cluster=replace(CLUSTER.cluster, starts_at=12 * 3_600_000_000), text="")
+    verdict = failsim.run(failsim.runbook("change.ps1", at_noon, text=text))
     assert (verdict.passed, [each.location.line for each in verdict.not_reached]) == (True, [2])
 
 

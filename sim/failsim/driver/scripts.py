@@ -101,6 +101,7 @@ def _begin(world: World, _: Running, effect: Begin) -> None:
         registry,
         code_page=act.code_page,
         inputs=act.inputs,
+        knows_time=bool(world.plan.starts_at),
         collected=world.plan.collected,
     )
     world.scripts[effect.index] = Playing(watched(act.shell, act.text, found), act.node)

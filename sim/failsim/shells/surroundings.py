@@ -45,6 +45,7 @@ class Surroundings(Struct, frozen=True):
     They are on every node (assumed: whoever runs it there has them there). `registry`: the node's as a scenario lists
     it; None: there is no more than a script finds.
     `code_page`: that of files in ANSI. `several`: the text is one of several, of which others may leave files for it.
+    `knows_time`: the scenario states the time of day.
     `inputs`: what the user supplies. `collected`: as `ClusterPlan.collected`.
     """
 
@@ -55,6 +56,7 @@ class Surroundings(Struct, frozen=True):
     code_page: int = WESTERN
     several: bool = False
     inputs: Inputs = Inputs()
+    knows_time: bool = True
     collected: dict[str, tuple[KeyPath, ...]] = {}
 
     def readers(self, disks: Disks, node: str) -> Files:

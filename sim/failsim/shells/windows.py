@@ -31,7 +31,7 @@ _OF_MANY = re.compile(
 
 _OF_WINDOWS = re.compile(
     r"SYSTEM\\CONTROLSET001\\(?:SERVICES\\[^\\]+$|CONTROL\\)"
-    r"|SOFTWARE\\MICROSOFT\\WINDOWS(?: NT)?\\|HARDWARE\\|SAM\\|SECURITY\\"
+    r"|SOFTWARE\\MICROSOFT\\WINDOWS(?: NT)?\\|HARDWARE\\|SAM\\|SECURITY\\|CLUSTER(?:\\|$)"
 )
 """Keys in which Windows keeps values that no scenario lists."""
 

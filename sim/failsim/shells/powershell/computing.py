@@ -243,6 +243,8 @@ def _member(shell: Shell, frame: Run, static: bool) -> None:
     if static and isinstance(of, Kind):
         frame.values.append(process.get(shell, of, name) if process.knows(of) else statics.static(of, name))
         return
+    if isinstance(of, values.Date) and name.lower() in ("hour", "minute", "timeofday"):
+        shell.reads_time()
     if not clusters.ask_for(shell, frame, of, name):
         value = members.held(of, key)
         lacks = value is None and isinstance(of, Thing | Table) and not of.has(name)

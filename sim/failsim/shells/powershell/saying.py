@@ -141,6 +141,8 @@ def _date(shell: Shell, stage: Stage, _: Any) -> None:
 
 def _date_then(shell: Shell, stage: Stage) -> None:
     assert shell.answer is not None
+    if re.fullmatch(r"HH?(?::?mm)?", text_of(stage.given.get("Format"))):
+        shell.reads_time()
     shell.write([_in_form(Date(shell.answer.now), stage)], stage.out)
 
 

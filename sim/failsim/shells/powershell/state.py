@@ -129,6 +129,11 @@ class Shell:
         """A guess may lead a script to its changes, but never past them: until the next change, no skip is known."""
         return Cause(f"{why}, if {self.guess}" if self.guess else why, known=not self.guess)
 
+    def reads_time(self) -> None:
+        """The script reads the time of day, which is a guess unless the scenario states it."""
+        if not self.surroundings.knows_time:
+            self.guess = "the script starts at 00:00; 'starts_at' in the cluster file sets the time"
+
     def miss(self, frame: Run, to: int, why: str) -> None:
         """Record that the steps up to `to` are not accounted for."""
         self._pass(frame, to, Cause(why, known=False))
