@@ -33,7 +33,7 @@ def test_net_accepts_an_empty_argument():
 
 
 def test_a_command_that_cannot_begin_is_abandoned_every_time():
-    verdict = run("$list = 1, (, (Get-Process x))\nforeach ($i in 1, 2) { tool.exe $list }\nEDIT")
+    verdict = run("$v = [pscustomobject]@{ A = Get-Process x }\nforeach ($i in 1, 2) { tool.exe $v }\nEDIT")
     assert verdict.passed is None
     assert [each["line"] for each in verdict.to_json()["passed_over"]] == [2]
 
