@@ -19,6 +19,7 @@ from failsim.shells.reasons import Reason
 Finding = tuple[Status, str]
 
 _NO_EVIDENCE = "failsim did not run it and has no reason why PowerShell would not"
+_NEVER_RUN = "the script block that contains it was never run"
 _ONLY_FUNCTIONS = Reason(
     "the file only defines functions, and nothing calls them", "name a call with --call 'FUNCTION -Parameter VALUE'"
 )
@@ -86,7 +87,8 @@ class _Closing:
         if evidence.executed >> number & 1:
             return None
         if why := reason_for(number, evidence.skipped):
-            return Status.NOT_REACHED, why
+            idle = _idle_block(evidence, number)
+            return (Status.NOT_REACHED, why) if idle is None else self._of_body(evidence, idle, seen)
         if evidence.covered >> number & 1:
             return None
         body = evidence.source.inventory.points[number].owner
@@ -102,10 +104,12 @@ class _Closing:
         assert point.kind == BODY
         if not evidence.executed & 1:
             return None  # as above
+        if not point.name and evidence.created >> body & 1:
+            return Status.UNRESOLVED, _NEVER_RUN
         if not point.name:
             outer = self._status(evidence, body, seen) if point.owner is not None else None
             never = outer is None or outer[1] == _NO_EVIDENCE
-            return (Status.UNRESOLVED, "the script block that contains it was never run") if never else outer
+            return (Status.UNRESOLVED, _NEVER_RUN) if never else outer
         if point.name in seen:
             return Status.NOT_REACHED, f"only {point.name} itself calls it"
         uses = [(each, use) for each in self.all for use in numbers(each.source.inventory.uses.get(point.name, 0))]
@@ -124,7 +128,7 @@ class _Closing:
 
     def _unused(self, evidence: Evidence, name: str) -> Finding | None:
         if name.startswith("$"):
-            return Status.UNRESOLVED, "the script block that contains it was never run"
+            return Status.UNRESOLVED, _NEVER_RUN
         surroundings = self.shell.surroundings
         if surroundings.several:
             return None  # a later part of the ticket may call it, and then accounts for it
@@ -132,6 +136,14 @@ class _Closing:
         if idle and evidence is self.all[0] and not surroundings.inputs.call:
             return Status.UNRESOLVED, _ONLY_FUNCTIONS
         return Status.NOT_REACHED, f"nothing calls the function {evidence.source.functions.get(name, name)}"
+
+
+def _idle_block(evidence: Evidence, number: int) -> int | None:
+    """The script block around a point that became a value and was never run; None if there is none."""
+    body = evidence.source.inventory.points[number].owner
+    while body is not None and not (evidence.created & ~evidence.executed) >> body & 1:
+        body = evidence.source.inventory.points[body].owner
+    return body
 
 
 def _entry(evidence: Evidence, number: int, finding: Finding) -> Entry:

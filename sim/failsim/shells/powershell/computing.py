@@ -145,7 +145,8 @@ def _table(_: Shell, frame: Run, count: int) -> None:
     frame.values.append(table)
 
 
-def _block(_: Shell, frame: Run, code: Code, text: str) -> None:
+def _block(shell: Shell, frame: Run, code: Code, text: str) -> None:
+    shell.evidence_of(code.whole.source).create(code.body, code.whole.points)
     frame.values.append(Block(code, text))
 
 

@@ -25,13 +25,14 @@ class Evidence:
 
     `suspects`: the points that could change a registry, a service or the cluster. `covered`: those with any evidence.
     `owed`: those of the bodies that were entered, which all need evidence. `skipped` and `missed`: the reasons.
+    `created`: the bodies of script blocks that were made into values. A skip at another time does not excuse them.
     """
 
-    __slots__ = ("covered", "executed", "missed", "owed", "skipped", "source", "suspects")
+    __slots__ = ("covered", "created", "executed", "missed", "owed", "skipped", "source", "suspects")
 
     def __init__(self, source: Compiler) -> None:
         self.source = source
-        self.suspects = self.covered = self.executed = self.owed = 0
+        self.suspects = self.covered = self.created = self.executed = self.owed = 0
         self.skipped: Reasons = ()
         self.missed: Reasons = ()
 
@@ -57,6 +58,11 @@ class Evidence:
         """These points do not run."""
         (self.skip if cause.known else self.miss)(points, cause.why)
 
+    def create(self, body: int, points: int) -> None:
+        """A script block with this number and these points has become a value."""
+        if points & self.suspects:
+            self.created |= 1 << body
+
     def reopen(self, points: int) -> None:
         """These points were skipped, but that reason no longer holds."""
         self.covered &= ~(points & ~self.executed)
@@ -77,7 +83,8 @@ class Evidence:
 
     def key(self) -> tuple[int, ...]:
         """All that the verdict depends on. Whether a point was executed or skipped decides only about warnings."""
-        return self.covered & self.suspects, _union(self.missed) & self.suspects, self.owed & ~self.covered
+        missed, idle = _union(self.missed) & self.suspects, self.created & ~self.executed
+        return self.covered & self.suspects, missed, self.owed & ~self.covered, idle
 
 
 def _union(reasons: Reasons) -> int:

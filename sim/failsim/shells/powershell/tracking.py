@@ -14,7 +14,7 @@ from failsim.shells.powershell.binding import arguments
 from failsim.shells.powershell.compiling import Code
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import Block, each
+from failsim.shells.powershell.values import Block, Table, each
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 
 NO_INPUT = Reason("its pipeline had no input", DESCRIBE_INPUT)
@@ -28,7 +28,11 @@ def begin(shell: Shell, stage: Stage) -> None:
 
 def _blocks(shell: Shell, stage: Stage) -> tuple[Code, ...]:
     values = (one for _, _, value, _ in arguments(shell, stage.call) for one in each(value))
-    return tuple(value.code for value in values if isinstance(value, Block))
+    # A hashtable may be a calculated property, as in `Format-Table @{ Expression = { ... } }`.
+    inner = (
+        one for value in values for one in ([v for _, v in value.pairs()] if isinstance(value, Table) else [value])
+    )
+    return tuple(value.code for value in inner if isinstance(value, Block))
 
 
 def expect_proof(shell: Shell, stage: Stage) -> None:
