@@ -42,6 +42,8 @@ PLOTS = {  # the steps of the losing script, and of its twin
     "passive": (("stop", "start", "edit"), ("stop", "start", "edit")),
     "moved": (("noise", "move", "edit"), ("noise", "edit", "move")),
 }
+IN_ROUNDS = ("powershell/sequence/state-machine",)
+"""The sequence that runs each step in one round of a loop, and skips it in the others."""
 PLACEHOLDER = re.compile(r"<(\$?[a-z_]+)>")
 
 
@@ -285,11 +287,13 @@ def minimized(pair: Pair, shows: Callable[[Pair], bool], *, uniform: bool = Fals
     return pair
 
 
-def each_form() -> dict[str, Pair]:
-    """For each form, a pair that uses it wherever it can and is otherwise plain."""
+def each_form(kind: str = "", beside: Collection[str] = ()) -> dict[str, Pair]:
+    """For each form (of a kind), a pair that uses it and the forms `beside` wherever it can, and is otherwise plain."""
     found = {}
     for number, form in enumerate(form for shell in MAIN for form in forms(shell)):
-        wanted = {form.name}
+        if kind not in ("", form.kind):
+            continue
+        wanted = {form.name, *beside}
         if form.kind == "condition":
             wanted |= {"powershell/nesting/if-condition", "powershell/skipped/else-of-condition"}
         if "?parameters" in form.tags:

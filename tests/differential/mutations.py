@@ -24,7 +24,7 @@ from failsim.shells.powershell.steps import STEPS
 from failsim.shells.powershell.values import Block
 
 from tests.differential.forms import WEIGHTS, forms
-from tests.differential.generator import MAIN, Pair, generate
+from tests.differential.generator import IN_ROUNDS, MAIN, Pair, generate
 from tests.differential.traces import simulate
 
 
@@ -112,7 +112,8 @@ def using(feature: str, number: int) -> list[Pair]:
     tagged = {form for form in every if feature in form.tagged("#")}
     assert tagged, f"no form is tagged #{feature}"
     only = {form.name for form in every if form in tagged or form.weight == WEIGHTS["common"]}
-    pairs = (generate(seed, uniform=True, only=only) for seed in count() if tagged.intersection(_mixed(seed).forms))
+    seeds = (seed for seed in count() if tagged.intersection(_mixed(seed).forms))
+    pairs = (generate(seed, uniform=True, only=only, always=IN_ROUNDS if seed % 2 else ()) for seed in seeds)
     return list(islice((pair for pair in pairs if tagged.intersection(pair.forms)), number))
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests import sizes
-from tests.differential.generator import each_form, generate
+from tests.differential.generator import IN_ROUNDS, each_form, generate
 from tests.differential.survey import TWINS_THAT_PASS, Result, explain
 
 
@@ -35,3 +35,8 @@ def test_no_planted_loss_passes_when_rare_forms_are_common() -> None:
 @pytest.mark.ci
 def test_no_form_hides_a_loss() -> None:
     assert not faults([Result.of(pair) for pair in each_form().values()])
+
+
+@pytest.mark.ci
+def test_a_skip_in_one_round_does_not_hide_a_loss_in_another() -> None:
+    assert not faults([Result.of(pair) for pair in each_form("nesting", IN_ROUNDS).values()])
