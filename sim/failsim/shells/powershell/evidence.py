@@ -42,12 +42,18 @@ class Evidence:
         self.owed |= self.source.inventory.owned[body]
 
     def execute(self, points: int) -> None:
-        """These points were executed and modelled."""
+        """These points were executed and modelled. An earlier skip of one no longer covers the points within it."""
+        if again := points & self.covered & ~self.executed & _union(self.skipped):
+            self.reopen(self.source.inventory.inside(again) & ~_union(self.missed))
         self.executed |= points
         self.covered |= points
 
     def skip(self, points: int, why: str) -> None:
-        """These points did not run, and would not have run on the real cluster either."""
+        """These points did not run, and would not have run on the real cluster either.
+
+        What is within a point that ran at another time needs evidence from that time.
+        """
+        points &= ~self.source.inventory.inside(points & self.executed)
         self.skipped = self._with(self.skipped, points, why)
 
     def miss(self, points: int, why: str) -> None:

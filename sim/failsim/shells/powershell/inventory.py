@@ -69,6 +69,13 @@ class Inventory:
         first, end = self._ranges.get((kind, offset), (0, 0))
         return (1 << end) - (1 << first)
 
+    def inside(self, points: int) -> int:
+        """These points, and all points within them."""
+        found = 0
+        for number in numbers(points):
+            found |= self.subtree(self.points[number].kind, self.points[number].node[1])
+        return found
+
     def within(self, nodes: Iterable[Any]) -> int:
         """All points in these parts of the syntax tree."""
         found = 0
