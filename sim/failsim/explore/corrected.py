@@ -28,6 +28,7 @@ from failsim.scenario.document import ScenarioError
 from failsim.scenario.elsewhere import is_done, is_shown, named, named_instead, sent, session, with_all
 from failsim.scenario.model import Scenario, Script
 from failsim.scenario.rearranging import Procedure
+from msgspec import Struct
 
 EFFORT = 20_000
 """So many events happen in all runs that are made for one text: ten seconds or so."""
@@ -42,6 +43,26 @@ _NEW_KEY = re.compile(r"(\s*)(New-Item\s+(?:-(?:Literal)?Path\s+)?(\"[^\"]+\"|'[
 
 Rehearse = Callable[[str], Scenario]
 """The scenario of a text; raises ScenarioError."""
+
+
+class Correction(Struct, frozen=True):
+    """A procedure after the fix, and its verdict.
+
+    `summary`: the changes, such as "move lines 21-25 above line 19", by the line numbers of the original text. It is
+    empty if the text is unchanged. `refusal`: why no safe fix exists for what is still lost; empty if nothing is.
+    """
+
+    text: str
+    verdict: Verdict
+    summary: tuple[str, ...] = ()
+    refusal: str = ""
+
+
+def correction(text: str, rehearse: Rehearse, policy: Policy | None = None) -> Correction:
+    """The smallest safe change to a procedure that makes its registry changes survive."""
+    made, verdict = corrected(text, rehearse, policy)
+    refusal = "no change was found that keeps the procedure's other effects" if _gone(verdict) else ""
+    return Correction(made, verdict, ("use the script that --fix prints",) if made != text else (), refusal)
 
 
 def corrected(text: str, rehearse: Rehearse, policy: Policy | None = None) -> tuple[str, Verdict]:
