@@ -26,10 +26,9 @@ from failsim.explore.blame import (
     settings,
 )
 from failsim.explore.check import bounds
-from failsim.explore.counterfactual import Came, Case, Change, Repeated, leaves_more_unresolved, step_of
-from failsim.explore.counterfactual import place as place_of
-from failsim.explore.replay import tell
+from failsim.explore.counterfactual import Came, Case, Change, Repeated, step_of
 from failsim.explore.schedules import Work
+from failsim.explore.trial import place as place_of
 from failsim.history.verdict import Fate
 from failsim.judge.advice import GONE, SAMPLES, Advice, Rules
 from failsim.judge.retyped import edit_command, typed
@@ -90,7 +89,7 @@ class Adviser:
 
     def _in_script(self, verdict: Verdict, told: WriteVerdict, step: int) -> Advice:
         """What the rules advise for a line of a script, in words that its shell knows, tried in place of the line."""
-        scenario = self._repeat[0]
+        scenario = self._repeated(verdict).scenario
         act = scenario.steps[step].act
         assert isinstance(act, Script)
         tool = Tool.of(act.text, verdict.begin.profile, batch=act.shell == "cmd")
@@ -114,20 +113,13 @@ class Adviser:
 
     def _keeps(self, verdict: Verdict, told: WriteVerdict, steps: Sequence[Step]) -> bool:
         """Whether the write is kept in a run of these steps, in which nothing else is worse."""
-        scenario, _, policy, until = self._repeat
+        run = self._repeated(verdict)
         try:
-            again = tell(replace(scenario, steps=tuple(steps)), policy=policy, until=until)
+            trial = run.trial(replace(run.scenario, steps=tuple(steps)))
         except SyntaxProblem:  # a line between `try { ... }` and its `catch { ... }`
             return False
-        found = Verdict(again.history, monitor=again.monitor)
-        alike = [write for write in found.writes if place_of(write) == place_of(told)]
-        up = {name for name, each in verdict.resources.items() if each["state"] == "Online"}
-        return (
-            bool(alike)
-            and alike[-1].fate is Fate.KEPT
-            and all(found.resources.get(name, {}).get("state") == "Online" for name in up)
-            and not leaves_more_unresolved(found, verdict)
-        )
+        alike = [write for write in trial.verdict.writes if place_of(write) == place_of(told)]
+        return bool(alike) and alike[-1].fate is Fate.KEPT and not trial.worse
 
     def _lost(self, verdict: Verdict) -> dict[int, list[WriteVerdict]]:
         """What is lost or stranded, by its step."""
@@ -151,10 +143,13 @@ class Adviser:
         return self._covered[place]
 
     def _case(self, verdict: Verdict, lost: Sequence[WriteVerdict]) -> Case:
+        return Case(self._repeated(verdict), lost)
+
+    def _repeated(self, verdict: Verdict) -> Repeated:
         if self._run is None:
             scenario, taken, policy, until = self._repeat
             self._run = Repeated(scenario, verdict, taken, policy, until)
-        return Case(self._run, lost)
+        return self._run
 
 
 def _advised(case: Case) -> list[Advice]:

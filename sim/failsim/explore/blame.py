@@ -25,7 +25,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster.generation import SECOND
 from failsim.cluster.profile import Window
 from failsim.explore.counterfactual import Case, Change, Repeated, Verified
-from failsim.explore.replay import tell
+from failsim.explore.trial import baseline
 from failsim.history import events
 from failsim.history.verdict import Fate
 from failsim.judge.advice import GONE
@@ -126,8 +126,8 @@ def blame(
 
 
 def _repeated(scenario: Scenario, seed: int | None, policy: Policy | None, until: int | None) -> Repeated:
-    told = tell(scenario, seed=seed, policy=policy, until=until)
-    return Repeated(scenario, Verdict(told.history, monitor=told.monitor), told.taken, policy, until)
+    run = baseline(scenario, seed=seed, policy=policy, until=until)
+    return Repeated(scenario, run.verdict, run.taken, policy, until)
 
 
 # --- the search -------------------------------------------------------------------------------------------------

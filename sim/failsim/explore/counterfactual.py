@@ -7,18 +7,17 @@ Units:    microseconds of simulated time.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from typing import Any
 
 import msgspec
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Span, Window
-from failsim.driver.choices import Pinned
 from failsim.explore.accounts import Accounts
 from failsim.explore.departures import told
-from failsim.explore.replay import tell
 from failsim.explore.search import Search
+from failsim.explore.trial import Baseline, Place, place
+from failsim.explore.trial import leaves_more_unresolved as leaves_more_unresolved  # noqa: PLC0414
 from failsim.history import events
 from failsim.history.verdict import Fate
 from failsim.judge.advice import GONE
@@ -29,9 +28,6 @@ from msgspec.structs import replace
 
 OF_STEPS = ("step", "quorum-slow", "for")
 """The choices of a step's own, which have its number in their name."""
-
-Place = tuple[str, str | None]
-"""A key and the name of a value in it, as registries compare them; None is the key itself."""
 
 
 class Change(msgspec.Struct, frozen=True, kw_only=True):
@@ -91,17 +87,15 @@ class Verified(msgspec.Struct, frozen=True, kw_only=True):
         return {"schedules": self.schedules, "complete": self.complete, "breaks": breaks}
 
 
-class Repeated:
+class Repeated(Baseline):
     """A run that can be had again: its verdict, and the scenario with what was open decided as the run took it."""
 
     def __init__(
         self, scenario: Scenario, verdict: Verdict, taken: dict[str, int], policy: Policy | None, until: int | None
     ) -> None:
-        self.verdict = verdict
+        super().__init__(verdict, taken, policy, until)
         self.scenario = _as_it_was(scenario, taken)
         self.open = self.scenario if scenario.choices else scenario
-        self.source = Pinned(taken)
-        self.policy, self.until = policy, until
 
     def losses(self) -> dict[int, list[WriteVerdict]]:
         """What is lost or stranded, by the number of its step from 0."""
@@ -139,15 +133,13 @@ class Case:
     def came(self, change: Change) -> Came | None:
         """What the change comes to; None where it does not help."""
         self.runs += 1
-        made = self.made(change, self.run.scenario)
-        policy = change.policy or self.run.policy
-        told = tell(made, policy=policy, until=self.run.until, source=self.run.source)
-        again = Verdict(told.history, monitor=told.monitor)
+        trial = self.run.trial(self.made(change, self.run.scenario), change.policy)
+        again = trial.verdict
         fate = self._fate(again, change.steps)
-        if fate is None or self._refused(again, change) or leaves_more_unresolved(again, self.verdict):
+        if fate is None or self._refused(again, change) or trial.more_unresolved:
             return None
         others = _Others(again, self.index, change.steps)
-        down = self._others.down_in(others)
+        down = [f"{name}: {state}" for name, state in trial.down.items()]
         return Came(fate, (*self._others.worse_in(others, self.run.scenario), *down), stops=bool(down))
 
     def verified(self, change: Change, at_most: int) -> Verified:
@@ -240,12 +232,11 @@ class Case:
 
 
 class _Others:
-    """How the other steps and the resources fare in a run in which so many steps stand in the place of one."""
+    """How the other steps fare in a run in which so many steps stand in the place of one."""
 
     def __init__(self, verdict: Verdict, index: int, steps: int) -> None:
         self.bad: set[tuple[int, Place]] = set()
         self.made: set[int] = set()
-        self.states = {name: found["state"] for name, found in verdict.resources.items()}
         for write in verdict.writes:
             number = step_of(verdict, write)
             if index <= number < index + steps:
@@ -261,33 +252,11 @@ class _Others:
         steps = (scenario.steps[number] for number in sorted(worse))
         return tuple(dict.fromkeys(_name_of(step) for step in steps))
 
-    def down_in(self, again: _Others) -> tuple[str, ...]:
-        """What is online no more, and what it is."""
-        return tuple(
-            f"{name}: {again.states[name]}"
-            for name, state in self.states.items()
-            if state == "Online" and again.states.get(name, state) != state
-        )
-
-
-def leaves_more_unresolved(changed: Verdict, before: Verdict) -> bool:
-    """Whether a changed procedure has an unresolved command that the original did not, wherever it is now.
-
-    Digits do not count, because the text of an entry may name a line.
-    """
-    now, then = ({re.sub(r"\d", "", each.text) for each in verdict.unresolved} for verdict in (changed, before))
-    return not now <= then
-
 
 def step_of(verdict: Verdict, write: WriteVerdict) -> int:
     """The number of the step that made a write, from 0."""
     reading = verdict.reading
     return reading.commands[reading.writes[write.id][1].command].step - 1
-
-
-def place(write: WriteVerdict) -> Place:
-    """Where the write was made, as registries compare names."""
-    return write.key.lower(), None if write.value is None else write.value.lower()
 
 
 def _name_of(step: Step) -> str:
