@@ -9,6 +9,10 @@ from __future__ import annotations
 import re
 
 import msgspec
+from failsim.history import events
+from failsim.judge.command_line import LineWriter, Quoted, expanded_in
+from failsim.judge.retyped import edit_command
+from failsim.quoting import TargetShell
 from failsim.registry import KeyPath, as_typed
 
 _CLUSTER_EXE = re.compile(r"(?<![\w-])cluster(?:\.exe)?\s+(?:res|group|node)", re.IGNORECASE)
@@ -16,70 +20,94 @@ _CMDLETS = re.compile(r"\b[A-Z][a-z]+-Cluster[A-Z]\w+")
 
 
 class Tool(msgspec.Struct, frozen=True):
-    """The lines; `profile` is the generation's name, as a history's beginning has it. `batch`: cmd.exe runs them."""
+    """Writes the lines of one block, all for the same `shell`. `profile` is the generation's name, as in a history.
+
+    `batch`: they go into a batch file, which replaces the text in `expanded`. `powershell`: they go into a PowerShell
+    script. Otherwise they are typed at a prompt: PowerShell's where there are cmdlets, or else that of cmd.exe.
+    """
 
     profile: str
     batch: bool = False
+    powershell: bool = False
+    expanded: tuple[str, ...] = ()
 
     @staticmethod
-    def of(text: str, profile: str, *, batch: bool = False) -> Tool:
+    def of(text: str, profile: str, *, batch: bool = False, powershell: bool = False) -> Tool:
         """The one that a procedure uses already, or else that of the cluster's generation."""
-        return Tool("nt4" if _CLUSTER_EXE.search(text) else "wsfc" if _CMDLETS.search(text) else profile, batch)
+        used = "nt4" if _CLUSTER_EXE.search(text) else "wsfc" if _CMDLETS.search(text) else profile
+        return Tool(used, batch, powershell, expanded_in(text) if batch else ())
+
+    @property
+    def shell(self) -> TargetShell:
+        if self.batch:
+            return TargetShell.BATCH
+        return TargetShell.POWERSHELL if self.powershell or self.profile == "wsfc" else TargetShell.CMD
+
+    @property
+    def writer(self) -> LineWriter:
+        return LineWriter(self.shell, self.expanded)
+
+    def edit(self, event: events.Write, node: str) -> str | None:
+        """Repeat a write on a node; None if no command can."""
+        return edit_command(event, node, self.writer)
 
     def online(self, resource: str) -> str:
-        return self._line(f'cluster resource "{resource}" /online /wait', "Start-ClusterResource", Name=resource)
+        words = "cluster resource", Quoted(resource), "/online /wait"
+        return self._line(words, "Start-ClusterResource", Name=resource)
 
     def offline(self, resource: str) -> str:
-        return self._line(f'cluster resource "{resource}" /offline /wait', "Stop-ClusterResource", Name=resource)
+        words = "cluster resource", Quoted(resource), "/offline /wait"
+        return self._line(words, "Stop-ClusterResource", Name=resource)
 
     def move(self, group: str, node: str) -> str:
-        return self._line(f'cluster group "{group}" /moveto:{node} /wait', "Move-ClusterGroup", Name=group, Node=node)
+        words = "cluster group", Quoted(group), Quoted(node, "/moveto:", optional=True), "/wait"
+        return self._line(words, "Move-ClusterGroup", Name=group, Node=node)
 
     def start(self, node: str) -> str:
         """Start the cluster service of a node."""
-        return self._line(f"cluster node {node} /start /wait", "Start-ClusterNode", Name=node)
+        return self._line(("cluster node", Quoted(node, optional=True), "/start /wait"), "Start-ClusterNode", Name=node)
 
     def stop(self, node: str) -> str:
         """Stop it, the graceful way: what it owns moves first, and the cluster database is saved."""
-        return self._line(f"cluster node {node} /stop /wait", "Stop-ClusterNode", Name=node)
+        return self._line(("cluster node", Quoted(node, optional=True), "/stop /wait"), "Stop-ClusterNode", Name=node)
 
     def add(self, resource: str, key: KeyPath) -> str:
         """Register a key with a resource, which saves it."""
         name = _relative(key)
-        line = f'cluster resource "{resource}" /addcheckpoints:"{name}"'
-        return self._line(line, "Add-ClusterCheckpoint", ResourceName=resource, RegistryCheckpoint=name)
+        words = "cluster resource", Quoted(resource), Quoted(name, "/addcheckpoints:")
+        return self._line(words, "Add-ClusterCheckpoint", ResourceName=resource, RegistryCheckpoint=name)
 
     def remove(self, resource: str, key: KeyPath, *, asks: bool = True) -> str:
         """Register it no more; `asks`: somebody is there who can say yes."""
         name = _relative(key)
-        line = f'cluster resource "{resource}" /removecheckpoints:"{name}"'
+        words = "cluster resource", Quoted(resource), Quoted(name, "/removecheckpoints:")
         does = "Remove-ClusterCheckpoint" if asks else "Remove-ClusterCheckpoint -Force"
-        return self._line(line, does, ResourceName=resource, CheckpointName=name)
+        return self._line(words, does, ResourceName=resource, CheckpointName=name)
 
     def parameter(self, resource: str, name: str, value: str | int) -> str:
         """Set a private property."""
-        if self.profile == "wsfc":
-            data = value if isinstance(value, int) else _quoted(value)
-            return f"Get-ClusterResource {_quoted(resource)} | Set-ClusterParameter {_quoted(name)} {data}"
-        return f'cluster resource "{resource}" /privproperties "{name}={value}"'
+        literal = self.writer.literal
+        data = value if isinstance(value, int) else literal(value)
+        code = f"Get-ClusterResource {literal(resource)} | Set-ClusterParameter {literal(name)} {data}"
+        return self._line(("cluster resource", Quoted(resource), "/privproperties", Quoted(f"{name}={value}")), code)
 
-    def _line(self, line: str, cmdlet: str, **given: str) -> str:
-        if self.profile != "wsfc":
-            return line
-        if self.batch:
-            words = " ".join(f"-{name} '{value.replace(chr(39), chr(39) * 2)}'" for name, value in given.items())
-            return f'powershell -Command "{cmdlet} {words}"'
-        return " ".join((cmdlet, *(f"-{name} {_quoted(value)}" for name, value in given.items())))
+    def _line(self, words: tuple[str | Quoted, ...], cmdlet: str, **given: str) -> str:
+        """The call of cluster.exe; or the cmdlet, which also takes the names that the shell cannot pass to a program."""
+        writer = self.writer
+        line = None if self.profile == "wsfc" else writer.program(*words)
+        arguments = (f"-{name} {writer.literal(value)}" for name, value in given.items())
+        return line or writer.powershell(" ".join((cmdlet, *arguments)))
 
 
-TOOLS = Tool("nt4"), Tool("wsfc"), Tool("wsfc", batch=True)
+TOOLS = (
+    Tool("nt4"),
+    Tool("wsfc"),
+    Tool("wsfc", batch=True),
+    Tool("nt4", batch=True),
+    Tool("nt4", powershell=True),
+)
 
 
 def _relative(key: KeyPath) -> str:
     """A key as these tools take it, below HKEY_LOCAL_MACHINE, by the names that people use."""
     return as_typed(key).removeprefix("HKLM\\")
-
-
-def _quoted(text: str) -> str:
-    """A word of PowerShell: in double quotes a dollar sign or a backtick is none."""
-    return f"'{text}'" if "$" in text or "`" in text else f'"{text}"'

@@ -1,0 +1,68 @@
+"""Lines for one shell: a call of a program, or PowerShell code. The words are quoted by `failsim.quoting`."""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+import msgspec
+from failsim.quoting import CMD_LINE_LIMIT, TargetShell, quote_cmd, quote_powershell, reaches_program
+
+PLAIN = re.compile(r"\w[\w.-]*", re.ASCII)
+"""Names that need no quotes."""
+
+
+class Quoted(NamedTuple):
+    """An argument that is quoted for the shell, after a `switch` such as `/moveto:`. `optional`: unless it is plain."""
+
+    text: str
+    switch: str = ""
+    optional: bool = False
+
+
+class LineWriter(msgspec.Struct, frozen=True):
+    """`expanded`: text that this batch file replaces even in quotes, such as `!` or the `%i` of a loop."""
+
+    shell: TargetShell
+    expanded: tuple[str, ...] = ()
+
+    def program(self, *words: str | Quoted) -> str | None:
+        """A line that passes these words to a program; None if this shell cannot. A `str` is written as it is."""
+        written = [word if isinstance(word, str) else self._argument(word) for word in words]
+        line = " ".join(filter(None, written))
+        if None in written or len(line) > CMD_LINE_LIMIT:
+            return None
+        # The call operator marks a line that is for PowerShell only: cmd.exe rejects it instead of storing the quotes.
+        literals = (each for word, each in zip(words, written, strict=True) if isinstance(word, Quoted))
+        return f"& {line}" if any(str(each).endswith("'") for each in literals) else line
+
+    def literal(self, text: str) -> str:
+        """A string for the code that is given to `powershell`."""
+        avoid = "".join(each[0] for each in self.expanded if each in text)
+        return quote_powershell(text, double=self.shell is TargetShell.POWERSHELL, avoid=avoid)
+
+    def powershell(self, code: str, start: str = "powershell") -> str:
+        """A line that runs PowerShell code. `start`: how cmd.exe starts PowerShell."""
+        if self.shell is TargetShell.POWERSHELL:
+            return code
+        return f"{start} -Command {quote_cmd(code, batch=self.shell is TargetShell.BATCH)}"
+
+    def _argument(self, word: Quoted) -> str | None:
+        text = word.text
+        if word.optional and PLAIN.fullmatch(text):
+            return word.switch + text
+        if self.shell is TargetShell.POWERSHELL:
+            same_in_cmd = text.count("%") < 2 and not text.endswith("\\")
+            return word.switch + quote_powershell(text, double=same_in_cmd) if reaches_program(text) else None
+        if not text.isprintable() or any(each in text for each in self.expanded):
+            return None
+        return word.switch + quote_cmd(text, batch=self.shell is TargetShell.BATCH)
+
+
+def expanded_in(batch_file: str) -> tuple[str, ...]:
+    """What a batch file may replace in a line that is added to it: delayed variables and those of its loops."""
+    letters = re.findall(r"%(%\S)\s+in\s*\(", batch_file, re.IGNORECASE)
+    if letters and re.search(r"tokens=", batch_file, re.IGNORECASE):
+        letters = ["%"]  # each token takes a further letter
+    delayed = re.search(r"enabledelayedexpansion|/v:on", batch_file, re.IGNORECASE)
+    return (*(["!"] if delayed else []), *sorted(set(letters)), *(["%~"] if letters else []))

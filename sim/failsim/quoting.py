@@ -1,0 +1,86 @@
+r"""Quoting for the commands that failsim suggests: one function for PowerShell and one for cmd.exe.
+
+Sources:  about_Quoting_Rules (typographic quotes count as quotes), about_Special_Characters, about_Parsing (arguments
+          of native programs), "Parsing C command-line arguments" (fact 185), and the page of `cmd` (fact 186).
+Assumed:  delayed expansion is off at a prompt, as it is by default, and no variable has a quote in its name.
+"""
+
+from __future__ import annotations
+
+import re
+from enum import StrEnum
+
+
+class TargetShell(StrEnum):
+    """Where a block of commands is meant to run. cmd.exe reads `%` differently at a prompt and in a batch file."""
+
+    POWERSHELL = "powershell"
+    CMD = "cmd"
+    BATCH = "batch"
+
+    @property
+    def phrase(self) -> str:
+        """For a heading, such as "Type in PowerShell:"."""
+        return {"powershell": "in PowerShell", "cmd": "in cmd.exe", "batch": "in a batch file (cmd.exe)"}[self]
+
+
+CMD_LINE_LIMIT = 8191
+"""The longest line that cmd.exe accepts (KB 830473)."""
+
+_SINGLE_QUOTE = re.compile("['\u2018\u2019\u201a\u201b]")
+_SPECIAL_IN_DOUBLE_QUOTES = '$`"\u201c\u201d\u201e'
+_ESCAPES = {"\n": "`n", "\r": "`r", "\t": "`t"}
+
+
+def quote_powershell(text: str, *, double: bool = False, avoid: str = "", verbatim: bool = False) -> str:
+    """A string literal for Windows PowerShell 5.1 and PowerShell 7, by default in single quotes.
+
+    `double`: use double quotes if the text means the same in them. Characters that are in `avoid` or not printable
+    are written as escapes, so that the literal is one visible line, unless `verbatim` is set.
+    """
+
+    def is_hidden(char: str) -> bool:
+        return char in avoid or not char.isprintable()
+
+    def escape(char: str) -> str:
+        if not is_hidden(char):
+            return f"`{char}" if char in _SPECIAL_IN_DOUBLE_QUOTES else char
+        units = char.encode("utf-16-be", "surrogatepass").hex(" ", 2).split()
+        return _ESCAPES.get(char) or "".join(f"$([char]0x{unit})" for unit in units)
+
+    if not verbatim and any(map(is_hidden, text)):
+        return '"' + "".join(map(escape, text)) + '"'
+    if double and not any(char in _SPECIAL_IN_DOUBLE_QUOTES for char in text):
+        return f'"{text}"'
+    return "'" + _SINGLE_QUOTE.sub(r"\g<0>\g<0>", text) + "'"
+
+
+def reaches_program(text: str) -> bool:
+    """Whether every version of PowerShell passes this string unchanged to a native program such as reg.exe.
+
+    Windows PowerShell 5.1 drops an empty argument, and puts one with spaces in quotes without escaping anything.
+    """
+    mangled = '"' in text or (" " in text and text.endswith("\\"))
+    return text not in ("", "--%") and text.isprintable() and not mangled
+
+
+VARIABLE = re.compile(r"%([^%]*?)(\w+)(?=[^%]*%|[\w()]*:)")
+"""The start of what a prompt may expand, to the end of the first word. `%NAME:` can end in a later argument."""
+
+_BEFORE_QUOTE = re.compile(r'(\\+)(?="|\Z)')
+_SPECIAL_IN_CMD = re.compile(r"[&|<>^()%]")
+
+
+def quote_cmd(text: str, *, batch: bool = False) -> str:
+    r"""One argument of a program that cmd.exe starts. Raises ValueError for a character that is not printable.
+
+    In quotes, `& | < > ^ ( )` are plain characters, but `%` is not. A batch file doubles it. A prompt has no escape for
+    it, so quotes go into the variable's name: `"%"NAME"%"`.
+    """
+    if not text.isprintable():
+        raise ValueError(f"cmd.exe cannot pass {text!r} to a program")
+    if text.count('"') % 2 == 0 and not _SPECIAL_IN_CMD.search(text):
+        return '"' + _BEFORE_QUOTE.sub(r"\1\1", text).replace('"', '\\"') + '"'
+    # cmd.exe does not know `\"`, and would end the quoted part there. So each quote goes between two quoted parts.
+    parts = (part.replace("%", "%%") if batch else VARIABLE.sub(r'%\1"\2"', part) for part in text.split('"'))
+    return '\\^"'.join('"' + _BEFORE_QUOTE.sub(r"\1\1", part) + '"' if part else "" for part in parts)
