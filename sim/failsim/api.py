@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import Executor
 from functools import partial
-from pathlib import Path
+from pathlib import Path, PureWindowsPath
 from tempfile import TemporaryDirectory
 from typing import Any
 
@@ -62,7 +62,10 @@ def scenario_imported(found: Imported) -> Scenario:
 
 
 def write_imported(found: Imported, path: Path) -> None:
-    """The scenario of a collected cluster as a file, with the files beside it."""
+    """The scenario of a collected cluster as a file, with the files beside it. Raises `failsim.ClusterError`."""
+    for name in found.files:
+        if (parts := PureWindowsPath(name)).anchor or ".." in parts.parts:
+            raise ClusterError(f"{quoted(name)} would be written outside the scenario's folder; correct the name")
     for name, data in found.files.items():
         file = path.parent / name
         file.parent.mkdir(parents=True, exist_ok=True)
@@ -112,13 +115,11 @@ def runbook(
     """
     from failsim.explore.rehearsal import rehearsal  # noqa: PLC0415 - the shells are loaded where they are needed
     from failsim.scenario.runbook import RUNBOOK_FILE, parse_pace  # noqa: PLC0415 - as above
+    from failsim.scenario.saved import read_saved  # noqa: PLC0415 - as above
     from failsim.scenario.scripted import procedure  # noqa: PLC0415 - as above
 
     name = str(file)
-    if text is None:
-        data = read_bytes(Path(file), name, RUNBOOK_FILE)
-    else:
-        data = text.encode("utf-8", "surrogatepass") if isinstance(text, str) else text
+    saved = read_saved(read_bytes(Path(file), name, RUNBOOK_FILE) if text is None else text, name, cluster.code_page)
     node = None if on is None else find(on, cluster.cluster.nodes)
     if on is not None and node is None:
         raise InputError("on", f"{quoted(on)}: no such node{nearest(on, cluster.cluster.nodes)}")
@@ -129,7 +130,8 @@ def runbook(
     inputs = supplied(arguments, call, env, harmless)
 
     def rehearse(under: Scenario) -> Scenario:
-        return rehearsal(procedure(data, name, under, on=node, pace=between, inputs=inputs))
+        made = rehearsal(procedure(saved.text, name, under, on=node, pace=between, inputs=inputs))
+        return replace(made, remarks=(*saved.remarks, *made.remarks)) if saved.remarks else made
 
     found = rehearse(cluster)
     return (other_owners(found, cluster, rehearse, every=True).worst if any_owner else None) or found

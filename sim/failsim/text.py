@@ -5,7 +5,7 @@ with a byte order mark as that says; without one UTF-16 where every other byte i
 else a Windows code page (ANSI). Nothing in a file says which: it is 1252 unless the caller names another, and
 `Text.assumed` tells that somebody should hear of it.
 
-Beware:   cmd.exe reads scripts in the console's OEM code page (437, 850), not in the one that Notepad wrote; regedit
+Beware:   cmd.exe reads scripts in the console's code page (`batch_text`), not in the one that Notepad wrote; regedit
           and reg.exe refuse UTF-16 without a mark. What a program makes of a text is the caller's business.
 Ctrl-Z:   at the end of a file, where DOS's `copy` and old editors leave it, is no part of the text.
 Errors:   `TextError`, with line and column from 1.
@@ -22,12 +22,15 @@ import msgspec
 WESTERN = 1252
 """The Windows code page of Western Europe and the Americas."""
 
+UTF_8 = 65001
+"""The number of UTF-8 as a code page."""
+
 _MARKS = {codecs.BOM_UTF8: "utf-8", codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 _SEVERAL = re.compile(rb"[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}")
 _BEYOND_ASCII = re.compile(rb"[\x80-\xff]")
 _LINE_END = re.compile(r"\r\n|\n|\r")
 _HEAD = 4096
-_OF_TWO_BYTES = (932, 936, 949, 950, 1361, 65001)
+_OF_TWO_BYTES = (932, 936, 949, 950, 1361, UTF_8)
 """Code pages with letters of more than one byte."""
 
 
@@ -80,6 +83,14 @@ def ansi(data: bytes, code_page: int = WESTERN) -> str:
     if table is not None:
         return codecs.charmap_decode(data, "strict", table)[0]
     return _strict(data, f"cp{code_page}")
+
+
+def bytes_in(text: str, encoding: str) -> bytes:
+    """A text in the encoding of a `Text`: the reverse of reading it. Raises UnicodeEncodeError."""
+    table = _table(int(encoding[2:])) if encoding.startswith("cp") else None
+    if table is not None:
+        return codecs.charmap_encode(text, "strict", codecs.charmap_build(table))[0]
+    return text.encode(encoding, "surrogatepass" if encoding.startswith("utf") else "strict")
 
 
 def is_code_page(number: int) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import sys
 from contextlib import contextmanager
@@ -9,6 +10,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
 from failsim.judge.result import exit_code
+from failsim.protection import OverwriteError, protecting
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
@@ -34,8 +36,11 @@ class Ending(click.Group):
             if getattr(sys, name) is None:
                 setattr(sys, name, open(os.devnull, "w", encoding="utf-8"))  # noqa: SIM115 - as long as the process
         try:
-            status = super().main(*args, **kwargs)
-            sys.stdout.flush()
+            with protecting(), _ending_at_closed_pipe():
+                status = super().main(*args, **kwargs)
+                sys.stdout.flush()
+        except OverwriteError as error:
+            fail(str(error))
         except click.exceptions.NoArgsIsHelpError as error:
             click.echo(error.ctx.get_help())
             sys.exit(0)
@@ -47,17 +52,32 @@ class Ending(click.Group):
             _interrupted(INTERRUPTED)
         except MemoryError:
             fail(NO_MEMORY)
-        except BrokenPipeError:
-            _write_nowhere()  # whoever read us has read enough: say nothing, and no more than that by the status
-            sys.exit(PIPE_CLOSED)
         except OSError as error:
             _write_nowhere()
             fail(f"failsim: standard output cannot be written: {error.strerror}; name a place with room for it")
         sys.exit(status if isinstance(status, int) else 0)
 
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        with _ending_at_closed_pipe():  # --help and --version print here
+            return super().parse_args(ctx, args)
+
     def invoke(self, ctx: click.Context) -> Any:
-        with ending_with(INTERRUPTED):  # before click sees it, which would write an empty line
+        # Before click sees them: it would write an empty line for Ctrl-C, and exit with 1 for a closed pipe.
+        with ending_with(INTERRUPTED), _ending_at_closed_pipe():
             return super().invoke(ctx)
+
+
+@contextmanager
+def _ending_at_closed_pipe() -> Iterator[None]:
+    """Exit silently when the reader of standard output has gone. Windows reports that as EINVAL."""
+    try:
+        yield
+    except OSError as error:
+        on_windows = os.name == "nt" and error.errno == errno.EINVAL and error.filename is None
+        if not (isinstance(error, BrokenPipeError) or on_windows):
+            raise
+        _write_nowhere()
+        sys.exit(PIPE_CLOSED)
 
 
 def _write_nowhere() -> None:

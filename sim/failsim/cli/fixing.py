@@ -2,29 +2,47 @@
 
 from __future__ import annotations
 
+import difflib
+import os
 import re
-from collections.abc import Callable
+import sys
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
-from failsim.cli.ending import note, status, status_of
+from failsim.cli.ending import fail, note, status, status_of
+from failsim.cli.output import write
+from failsim.cli.procedure_input import read_procedure
 from failsim.explore.check import Check
-from failsim.explore.corrected import corrected, shell_of
+from failsim.explore.corrected import Correction, correction, shell_of
 from failsim.judge.doubts import of_another_cluster
 from failsim.judge.verdict import Verdict
+from failsim.protection import check_output
 from failsim.report.findings import NOT_REACHED, NOT_RUN, WARNING, as_lines, findings, notes
 from failsim.report.talk import talk_as_lines, without
-from failsim.scenario.document import read_bytes
+from failsim.scenario.document import one_line
 from failsim.scenario.model import Scenario
-from failsim.scenario.runbook import RUNBOOK_FILE
+from failsim.scenario.saved import Saved, read_saved
 from failsim.scenario.scripted import taken_for_talk
-from failsim.scenario.typed import text_of
+from failsim.text import WESTERN
 
 _SIGNS = {"cmd": "@rem", "powershell": "#", "prose": "//"}
 _MARKED = re.compile(r"\A(?:@rem|#|//) NOT (?:CORRECTED|DECIDED|PROVED)\b.*\n")
 """The first line of a text that is no correction."""
+_SIGNED = re.compile(r"^# SIG # Begin signature block", re.MULTILINE)
+
+
+def fix_options(command: Callable[..., int]) -> Callable[..., int]:
+    """Add --fix, --out and --diff to a command, which receives them as `fixes`, `fix_out` and `diff`."""
+    for option in (
+        click.option("--diff", is_flag=True, help="With --fix: print a unified diff instead of the corrected text."),
+        click.option("--out", "fix_out", metavar="FILE", help="With --fix: write the corrected text to this file."),
+        click.option("--fix", "fixes", is_flag=True, help="Print the corrected text, tried; with --check, proved."),
+    ):
+        command = option(command)
+    return command
 
 
 def fix(
@@ -33,33 +51,95 @@ def fix(
     rehearse: Callable[[str], Scenario],
     policy: Policy | None,
     explored: Callable[[str], Check] | None,
+    *,
+    code_page: int = WESTERN,
+    out: str | None = None,
+    diff: bool = False,
 ) -> int:
-    """Print the corrected text; where it is none, or nobody knows, its first line says so, and the status.
+    """Print the corrected text, encoded as the input is, and return the exit code.
 
-    `rehearse`: the scenario of a text. `explored`: every schedule of a text, if it is to be proved.
+    If the text still fails or is inconclusive, its first line says so. `rehearse` builds the scenario of a text.
+    `explored` checks every schedule of a text, if it is to be proved.
     """
-    given = text_of(read_bytes(Path(file), file, RUNBOOK_FILE) if text is None else text, file)
-    made, verdict = corrected(_MARKED.sub("", given.replace("\r\n", "\n")), rehearse, policy)
+    data = read_procedure(file)[1] if text is None else text
+    saved = read_saved(data, file, code_page)
+    given = _MARKED.sub("", saved.text)
+    if out is not None:
+        check_output(Path(out))  # before the search, which can take long
+    result = correction(given, rehearse, policy)
+    made, verdict = result.text, result.verdict
     said, ending, told = _left(verdict), status([verdict]), list[str]()
     if explored is not None and not said:
-        result = explored(made)
-        told = [f"not proved: {line}" for line in result.failures or result.left]
-        ending, said = status_of(result.passed), "" if result.passed else "NOT PROVED"
-        if result.passed:
-            told = [f"proved: it loses nothing, in any of {result.schedules:,} schedules"]
+        checked = explored(made)
+        told = [f"not proved: {line}" for line in checked.failures or checked.left]
+        ending, said = status_of(checked.passed), "" if checked.passed else "NOT PROVED"
+        if checked.passed:
+            told = [f"proved: it loses nothing, in any of {checked.schedules:,} schedules"]
     if said:
         made = f"{_SIGNS[shell_of(rehearse(made))]} {said}\n{made}"
         verdict = api.run(rehearse(made), policy=policy)  # whose lines are those of the text as it is printed
-    click.echo(made.replace("\n", "\r\n") if "\r\n" in given else made, nl=not made.endswith("\n"))
+    _deliver(file, data, saved, made, out, diff=diff)
+    for line in (*saved.remarks, *(f"{file}: {each}" for each in _summary(result, saved, made))):
+        note(one_line(line))
     talk = without(taken_for_talk(rehearse(made)), verdict.unresolved)
     found = (*findings(verdict), *notes(verdict.assumptions))
     for line in (*talk_as_lines(talk, file), *as_lines(found, file), *told):
         note(line)
-    keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values()) if made != given else ()
+    keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values()) if result.text != given else ()
     for other in dict.fromkeys(of_another_cluster(verdict.begin, key) for key in keys):
         if other is not None:  # to protect it here may be worse than to lose it
             note(f"{file}: {other}")
     return ending
+
+
+def _deliver(file: str, data: bytes, saved: Saved, made: str, out: str | None, *, diff: bool) -> None:
+    """Write the text or its diff. A terminal gets characters; a file or a pipe gets the input's encoding."""
+    try:
+        encoded = data if made == saved.text and not saved.is_mail else saved.encode(made)
+    except UnicodeEncodeError as error:
+        character = error.object[error.start]
+        fail(f"{file}: the fix needs the character {character!r}, which the file's encoding lacks; save it as UTF-8")
+    if out is not None:
+        write(out, encoded)
+    if diff:
+        _print(_diff(file, out or file, saved.text, made), _diff_bytes(file, out or file, saved, made, data, encoded))
+    elif out is None:
+        _print(made if made.endswith("\n") else f"{made}\n", encoded)
+
+
+def _print(text: str, data: bytes) -> None:
+    if sys.stdout.isatty():
+        encoding = sys.stdout.encoding or "ascii"
+        click.echo(text.encode(encoding, "replace").decode(encoding), nl=False)
+    else:
+        click.echo(data, nl=False)
+
+
+def _diff(old_name: str, new_name: str, old: str, new: str) -> str:
+    before, after = (re.findall(r"[^\n]*\n|[^\n]+", text) for text in (old, new))
+    lines = difflib.unified_diff(before, after, old_name, new_name)
+    return "".join(line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n" for line in lines)
+
+
+def _diff_bytes(old_name: str, new_name: str, saved: Saved, made: str, old: bytes, new: bytes) -> bytes:
+    """A diff of the bytes, which `patch` can apply; in UTF-8 if the file's lines do not end with the byte LF."""
+    if saved.is_mail or saved.encoding.startswith("utf-16") or "\r" in saved.endings:
+        return _diff(old_name, new_name, saved.text, made).encode("utf-8", "replace")
+    texts = (each.decode("latin-1") for each in (os.fsencode(old_name), os.fsencode(new_name), old, new))
+    return _diff(*texts).encode("latin-1")
+
+
+def _summary(result: Correction, saved: Saved, made: str) -> Iterator[str]:
+    """What was changed or why nothing could be, and what the user has to do before using the text."""
+    yield from (f"fix: {each}" for each in result.summary)
+    if result.refusal:
+        yield f"no safe fix: {result.refusal}"
+    elif made == saved.text:
+        yield "no fix is needed; the text is unchanged"
+    if made != saved.text and _SIGNED.search(saved.text):
+        yield "the change invalidates the script's signature; sign it again with Set-AuthenticodeSignature"
+    if saved.is_mail:
+        yield "the output is the mail's decoded text in UTF-8, not a mail"
 
 
 def _left(verdict: Verdict) -> str:

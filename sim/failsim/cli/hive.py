@@ -9,6 +9,7 @@ import click
 from failsim.cli.ending import fail, note
 from failsim.cli.options import examples
 from failsim.cli.output import write
+from failsim.protection import protect
 from failsim.registry import KeyPath
 from failsim.registry.files import FileError, RegistryFile, as_hive, as_reg, read_file, read_two, remarks_on
 from failsim.report.hive import show_difference, show_file
@@ -142,6 +143,7 @@ def _bytes(name: str) -> bytes:
     path = Path(name)
     if path.is_char_device():
         fail(f"{name}: is a device, which may have no end; name a hive or a .reg file")
+    protect(path)
     try:
         return path.read_bytes()
     except OSError as error:

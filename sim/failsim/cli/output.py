@@ -15,6 +15,7 @@ from failsim.cli.ending import fail, note
 from failsim.explore import openings
 from failsim.history.lines import to_lines
 from failsim.judge.verdict import Verdict
+from failsim.protection import check_output
 from failsim.report import folder, question
 from failsim.report.story import in_a_line
 from failsim.report.terminal import console, say, show, signs
@@ -37,7 +38,7 @@ def print_verdict(verdict: Verdict) -> None:
 def ask(verdict: Verdict) -> bool:
     """Put the question what becomes of the change; whether somebody is there who wants the answer."""
     question.ask(verdict, console())
-    if not (sys.stdin.isatty() and sys.stdout.isatty()):
+    if not (sys.stdin and sys.stdin.isatty() and sys.stdout.isatty()):
         return False
     click.prompt("Enter shows it", default="", show_default=False, prompt_suffix="", hide_input=True)
     return True
@@ -92,8 +93,11 @@ def write_reports(name: str, verdicts: Sequence[Verdict], asked: Sequence[str]) 
             fail(f"failsim: {folder.MISSING}")
         note(f"failsim: no figures: {folder.MISSING}")
         forms.remove(folder.Form.FIGURE)
+    reports = folder.files(verdicts, forms)
+    for report in reports:
+        check_output(Path(name, report))
     try:
-        return folder.write(Path(name), folder.files(verdicts, forms))
+        return folder.write(Path(name), reports)
     except OSError as error:
         fail(f"{error.filename or name}: cannot be written: {error.strerror}; name a folder that can be made")
 
@@ -119,6 +123,7 @@ def say_written(name: str) -> None:
 def writing(name: str) -> Iterator[BinaryIO]:
     """Write a file whole or not at all; what is no ordinary file (a pipe, a device) is written to, not replaced."""
     path = Path(name)
+    check_output(path)
     try:
         if path.exists() and not path.is_file() and not path.is_dir():
             with path.open("wb") as file:
@@ -133,5 +138,7 @@ def writing(name: str) -> Iterator[BinaryIO]:
         finally:
             with suppress(OSError):
                 aside.unlink()
+    except BrokenPipeError:
+        raise
     except OSError as error:
         fail(f"{name}: cannot be written: {error.strerror}; name a file in a folder that is there")

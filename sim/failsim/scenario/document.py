@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import yaml
+from failsim.protection import protect
 from failsim.scenario.yaml_mistakes import mistake
 
 SIZE_LIMIT = 4 << 20
@@ -120,6 +121,7 @@ def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
         raise ScenarioError(file, 1, 1, "has a name that is no text here, and histories name their file; rename it")
     if path.is_dir():
         raise ScenarioError(file, 1, 1, f"is a folder; {kind.words}{kind.of_folder}")
+    protect(path)
     try:
         with path.open("rb") as opened:
             data = opened.read(SIZE_LIMIT + 1)  # never more: a device has no size, and may have no end

@@ -84,7 +84,7 @@ class Runbook:
     """What a text has typed on a cluster; the steps and expectations of that cluster's scenario are not taken."""
 
     def __init__(
-        self, data: bytes, file: str, cluster: Scenario, *, on: str | None, pace: Span, inputs: Inputs = NO_INPUTS
+        self, data: bytes | str, file: str, cluster: Scenario, *, on: str | None, pace: Span, inputs: Inputs = NO_INPUTS
     ) -> None:
         """`file`: how errors call the text; the files that it names stand beside it. Raises ScenarioError."""
         self.cluster = cluster

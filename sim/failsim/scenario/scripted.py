@@ -45,32 +45,33 @@ def _meant_for(text: str, nodes: tuple[str, ...]) -> str:
 
 
 def procedure(
-    data: bytes, file: str, cluster: Scenario, *, on: str | None, pace: Span | None, inputs: Inputs = NO_INPUTS
+    data: bytes | str, file: str, cluster: Scenario, *, on: str | None, pace: Span | None, inputs: Inputs = NO_INPUTS
 ) -> Runbook | Scripted:
     """What a text does on a cluster: line by line, or in the shell that it needs.
 
     Raises ScenarioError, and InputError for inputs that such a text cannot take.
     """
     text, first = text_of(data, file, cluster.code_page), cluster.cluster.nodes[0]
+    if not text.strip():
+        raise ScenarioError(file, 1, 1, "the file is empty; check that it was saved, and that no '>' overwrote it")
     around = Surroundings(names_of(cluster.cluster), on or first, {}, cluster.machines[first], inputs=inputs)
     detected = detect(text, file, around)
     if detected.is_file:
-        return Scripted(data, file, cluster, detected.form, on=on, pace=pace, inputs=inputs)
+        return Scripted(text, file, cluster, detected.form, on=on, pace=pace, inputs=inputs)
     if re.search(r"^scenario:\s", text, re.MULTILINE):
         raise ScenarioError(file, 1, 1, "is a scenario, which 'failsim run' runs; a runbook is a text of commands")
     typed = AFTERWARDS if pace is None else pace
     if detected.form is Form.COMMANDS:
         check_fit(inputs, None, around)
         try:
-            found = Runbook(data, file, cluster, on=on, pace=typed, inputs=inputs)
+            found = Runbook(text, file, cluster, on=on, pace=typed, inputs=inputs)
             found.scenario()
             return found
         except ScenarioError:
             detected = detect(text, file, around, line_by_line=False)
             if detected.form is Form.COMMANDS:
                 raise
-    data = as_script(detected).encode("utf-8", "surrogatepass")
-    return Scripted(data, file, cluster, detected.form, on=on, pace=typed, inputs=inputs)
+    return Scripted(as_script(detected), file, cluster, detected.form, on=on, pace=typed, inputs=inputs)
 
 
 def taken_for_talk(scenario: Scenario) -> dict[int, str]:
@@ -88,7 +89,7 @@ class Scripted:
 
     def __init__(
         self,
-        data: bytes,
+        data: bytes | str,
         file: str,
         cluster: Scenario,
         shell: str,
@@ -102,7 +103,7 @@ class Scripted:
         self._pace = pace
         self._source = Beside(file, Path(file).parent)
         self._source.code_page = cluster.code_page
-        text = text_of(data, file, cluster.code_page).replace("\r\n", "\n")
+        text = text_of(data, file, cluster.code_page)
         node = on or _meant_for(text, cluster.cluster.nodes)
         files = self._source.named_in(with_inputs(text, inputs))
         for name, found in files.items():

@@ -11,10 +11,10 @@ import re
 from collections.abc import Iterator, Sequence
 
 from failsim.scenario.command_text import PROGRAMS
-from failsim.scenario.document import Item, ScenarioError
-from failsim.scenario.formats import binary_problem, text_problem
+from failsim.scenario.document import Item
 from failsim.scenario.not_here import IDLE, PROMPT
-from failsim.text import WESTERN, TextError, read_text
+from failsim.scenario.saved import read_saved
+from failsim.text import WESTERN
 
 REMARK = re.compile(r"\s*(?:@?rem\b|::|#|//\s)", re.IGNORECASE)
 
@@ -68,17 +68,9 @@ class Typed(Item):
         return Typed(text.strip(), [(0, *self.place(start)), *later])
 
 
-def text_of(data: bytes, file: str, code_page: int = WESTERN) -> str:
-    """The text of a file as Notepad, an editor or a shell wrote it. Raises ScenarioError."""
-    if problem := binary_problem(data):
-        raise ScenarioError(file, 1, 1, problem)
-    try:
-        text = read_text(data, code_page).text
-    except TextError as error:
-        raise ScenarioError(file, error.line, error.column, error.problem) from None
-    if problem := text_problem(text):
-        raise ScenarioError(file, 1, 1, problem)
-    return text
+def text_of(data: bytes | str, file: str, code_page: int = WESTERN) -> str:
+    """The text of a file as an editor, a shell or a mail program saved it, with LF endings. Raises ScenarioError."""
+    return read_saved(data, file, code_page).text
 
 
 def lines(text: str) -> Iterator[Typed]:

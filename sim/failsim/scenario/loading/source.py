@@ -9,8 +9,10 @@ import re
 from collections.abc import Iterable, Sequence
 from pathlib import Path, PureWindowsPath
 
+from failsim.batch_text import script_text
 from failsim.cluster import database
 from failsim.cluster.profile import Span, Window
+from failsim.protection import protect
 from failsim.registry import KeyPath, Value, physical, upcase
 from failsim.registry.files import remarks_on
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
@@ -134,6 +136,7 @@ class Source:
             if path.stat().st_size > FILE_LIMIT:
                 raise self.fail(item, f"file {quoted(name)} is larger than {FILE_LIMIT >> 20} MiB; take a smaller one")
             self.read = True
+            protect(path, found=True)
             return path.read_bytes()
         except (OSError, ValueError) as error:
             if isinstance(error, ScenarioError):
@@ -156,7 +159,7 @@ class Source:
                 if data is not None:
                     found[name.lower()] = data
                     if PureWindowsPath(name).suffix.lower() in (*ENDINGS, ".psm1"):
-                        texts.append(data.decode("utf-8", "replace"))
+                        texts.append(script_text(data, name, self.code_page))
         return found
 
     def there(self, item: Item, name: str) -> bytes:

@@ -1,0 +1,98 @@
+"""The encoding of batch files: cmd.exe reads each line in the console's code page, which `chcp` changes.
+
+Sources:  Microsoft Learn, "chcp", "Console Code Pages" and "Code Page Identifiers".
+Assumed:  the console starts in the OEM code page that usually goes with the ANSI one (850 for 1252; the United States
+          uses 437, which has the same common letters). `chcp` lines run in the order in which they are written.
+          A file in UTF-16, or in UTF-8 without a `chcp`, is read as its author meant it.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+from failsim.text import UTF_8, Text, TextError, ansi, bytes_in, is_code_page, read_text
+
+BATCH_SUFFIXES = (".cmd", ".bat")
+
+_OEM = {1250: 852, 1251: 866, 1252: 850, 1253: 737, 1254: 857, 1255: 862, 1256: 720, 1257: 775}
+"""Other code pages serve as both ANSI and OEM."""
+
+_COMMENT = re.compile(r"[\s@]*(?:rem\b|::)", re.IGNORECASE)
+_SHOWN = re.compile(r"[\s@]*(?:echo|title)\b[^&|>]*\Z", re.IGNORECASE)
+_CHCP = re.compile(
+    r"""(?:^|[&(])[\s@]*+(?:\d?>\S++\s++)*+(?:call\s++)?"?(?:[^\s"&(]*\\)?
+    (?:chcp(?:\.com)?"?|mode(?:\.com)?"?\s++con:?\s++(?:cp|codepage)\s++sel(?:ect)?=)\s*+(?:(\d{1,5})\b|[%!])""",
+    re.IGNORECASE | re.VERBOSE,
+)
+
+
+class Batch(NamedTuple):
+    """`console`: the code page before any `chcp`; None if the file is read as Unicode. `remark`: `LINE: text`."""
+
+    text: Text
+    console: int | None
+    remark: str
+
+
+def read_batch(data: bytes, code_page: int, console: int | None = None) -> Batch:
+    """Decode a batch file. `code_page` is the system's; `console` is set by a caller's `chcp`. Raises TextError."""
+    first = console or _OEM.get(code_page, code_page)
+    lines = data.removesuffix(b"\x1a").split(b"\n")
+    pages = code_pages([line.decode("latin-1") for line in lines], first)
+    if data.isascii() or b"\0" in data or data.startswith(b"\xef\xbb\xbf"):
+        found = read_text(data)
+        return Batch(found, first if data.isascii() and found.encoding == "utf-8" else None, "")
+    as_utf8 = console is None and not any(pages) and _is_utf8(data)
+    texts, remark = [], ""
+    for number, (line, page) in enumerate(zip(lines, pages, strict=True), 1):
+        try:
+            texts.append(text := ansi(line, UTF_8 if as_utf8 else page or first))
+        except TextError as error:
+            problem = f"the line is not valid in code page {page or first}; save the file in it, or correct 'chcp'"
+            raise TextError(number, error.column, problem) from None
+        if remark or line.isascii() or _COMMENT.match(text) or _SHOWN.match(text):
+            continue
+        word = next((each for each in text.split(" ") if not each.isascii()), text).strip()[:40]
+        if (page or first) != UTF_8 and _is_utf8(data):
+            how = "analyzed as UTF-8, but cmd.exe would read it" if as_utf8 else "UTF-8, but cmd.exe reads it"
+            remark = f"{number}: {word} is {how} in code page {page or first}; put 'chcp 65001' above it"
+        elif page is None:
+            remark = f"{number}: read in OEM code page {first}, as {word}; if that is wrong, put 'chcp NUMBER' above it"
+    found = Text("\n".join(texts), "utf-8" if as_utf8 else f"cp{first}")
+    return Batch(found, None if as_utf8 else first, remark)
+
+
+def script_text(data: bytes, name: str, code_page: int, console: int | None = None) -> str:
+    """The text of a file that a script calls or reads. Bytes that are not valid in its encoding become U+FFFD."""
+    try:
+        if name.lower().endswith(BATCH_SUFFIXES):
+            return read_batch(data, code_page, console).text.text
+        return read_text(data, code_page).text
+    except TextError:
+        return data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace")
+
+
+def batch_bytes(text: str, console: int) -> bytes:
+    """The bytes that cmd.exe reads as this text. Raises UnicodeEncodeError."""
+    lines = text.split("\n")
+    pages = code_pages(lines, console)
+    return b"\n".join(bytes_in(line, f"cp{page or console}") for line, page in zip(lines, pages, strict=True))
+
+
+def code_pages(lines: list[str], first: int) -> list[int | None]:
+    """For each line, the code page that a `chcp` above it has set, if any. `chcp %saved%` restores the first."""
+    pages: list[int | None] = []
+    page = None
+    for line in lines:
+        pages.append(page)
+        for found in () if _COMMENT.match(line) else _CHCP.finditer(line):
+            if found[1] is None:
+                page = first
+            elif is_code_page(int(found[1])):
+                page = int(found[1])
+    return pages
+
+
+def _is_utf8(data: bytes) -> bool:
+    return data.decode("utf-8", "ignore").encode() == data

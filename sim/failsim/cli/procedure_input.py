@@ -1,0 +1,32 @@
+"""Reads the procedure that a command names, from a file or from standard input."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+from failsim.cli.ending import fail
+from failsim.protection import protect
+from failsim.scenario.document import SIZE_LIMIT, ScenarioError, read_bytes
+from failsim.scenario.runbook import RUNBOOK_FILE
+
+STDIN = "<stdin>"
+
+
+def read_procedure(file: str) -> tuple[str, bytes]:
+    """The name that messages use, and the bytes. They are read once, because the file may be a pipe."""
+    if file != "-":
+        try:
+            return file, read_bytes(Path(file), file, RUNBOOK_FILE)
+        except ScenarioError as error:
+            fail(str(error))
+    if sys.stdin is None:
+        fail(f"{STDIN}: standard input is closed; pipe the procedure in, or name a file")
+    protect(sys.stdin)
+    try:
+        data = sys.stdin.buffer.read(SIZE_LIMIT + 1)
+    except OSError as error:
+        fail(f"{STDIN}: cannot be read ({error.strerror}); pipe the procedure in, or name a file")
+    if len(data) > SIZE_LIMIT:
+        fail(f"{STDIN}: the input is larger than the limit of {SIZE_LIMIT >> 20} MiB; split the procedure")
+    return STDIN, data
