@@ -17,14 +17,16 @@ from typing import Any
 
 import msgspec
 from failsim.clusters.folder import BRING
-from failsim.clusters.model import Cluster, ClusterError, Local, Resource, Unread, differ, mask_of, same
+from failsim.clusters.model import Cluster, ClusterError, Local, Resource, Unread, differ, same
 from failsim.clusters.reader import read_cluster
 from failsim.history import events
 from failsim.history.resource_types import service_of
-from failsim.judge.retyped import edit_command
+from failsim.judge.command_line import Quoted
 from failsim.judge.tool import Tool
+from failsim.quoting import TargetShell
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Value, as_typed, diff
 from failsim.registry.placeholders import MASKED as MASKED  # noqa: PLC0414 - released under this name
+from msgspec.structs import replace
 
 ONLINE, OFFLINE, WAITING = "Online", "Offline", "WaitingToComeOnline"
 NO_CHECKPOINTS = "checkpoints of "
@@ -46,7 +48,10 @@ class Kind(StrEnum):
 
 
 class Finding(msgspec.Struct, frozen=True, kw_only=True):
-    """One of them: `value` None is the key itself, `here` the data on `node`, `truth` what belongs there."""
+    """One of them: `value` None is the key itself, `here` the data on `node`, `truth` what belongs there.
+
+    `shell`: the shell that the commands of `advice` are written for; None if there are none.
+    """
 
     kind: Kind
     resource: str | None
@@ -57,6 +62,7 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True):
     truth: Value | None = None
     why: str
     advice: tuple[str, ...] = ()
+    shell: TargetShell | None = None
 
     def to_json(self) -> dict[str, Any]:
         return {
@@ -69,6 +75,7 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True):
             "truth": None if self.truth is None else self.truth.to_json(),
             "why": self.why,
             "advice": list(self.advice),
+            "shell": None if self.shell is None else str(self.shell),
         }
 
 
@@ -143,7 +150,7 @@ def audited(cluster: Cluster) -> Audit:
     """The findings: resource by resource, then what no checkpoint covers. Raises ClusterError without a registry."""
     if not any(local.tops or local.absent for local in cluster.registry.values()):
         first = next((as_typed(key) for each in cluster.resources for key in each.checkpoints), r"HKLM\SOFTWARE\...")
-        example = f'reg export "{first}" {cluster.nodes[0].name}-1.reg'
+        example = _export(_tool(cluster), first, f"{cluster.nodes[0].name}-1.reg") or "reg export"
         raise ClusterError(
             f"{cluster.name or 'the cluster'}: no node's registry was brought, so there is nothing to compare; export "
             f"the checkpointed keys on each node ('{example}' is the first), or {BRING}"
@@ -156,6 +163,8 @@ def audited(cluster: Cluster) -> Audit:
     bare = outside_checkpoints(cluster)
     for top, owner in outside(cluster):
         found += _unprotected(cluster, bare, top, owner)
+    shell = _tool(cluster).shell
+    found = [replace(each, shell=each.shell or shell) if each.advice else each for each in found]
     if cluster.conflicts():
         found = [finding for finding in found if not _is_disputed(cluster, finding)]
     order = list(Kind)
@@ -237,6 +246,10 @@ def _checkpointed(cluster: Cluster, resource: Resource, key: KeyPath) -> Iterato
             if resource.state
             else f"Nobody told where {resource.name} runs"
         )
+        tool = _tool(cluster)
+        backup = _export(tool, as_typed(key), "before.reg")
+        start = () if backup is None else (backup, tool.online(resource.name))
+        known = bool(resource.state and host)
         yield Finding(
             kind=Kind.UNSETTLED,
             resource=resource.name,
@@ -244,9 +257,8 @@ def _checkpointed(cluster: Cluster, resource: Resource, key: KeyPath) -> Iterato
             node=host or None,
             why=f"{told}, and its checkpoint was not collected: what stands below {as_typed(key)} is replaced when it "
             "comes online, unless the checkpoint holds it.",
-            advice=(f'reg export "{as_typed(key)}" before.reg', _tool(cluster).online(resource.name))
-            if resource.state and host
-            else ("Get-ClusterResource | ConvertTo-Json | Out-File resources.json",),
+            advice=start if known else ("Get-ClusterResource | ConvertTo-Json | Out-File resources.json",),
+            shell=None if known else TargetShell.POWERSHELL,
         )
         return
     if here is None or not here.known(key):
@@ -302,7 +314,7 @@ def _elsewhere(
             here=here,
             truth=right,
             why=f"{why}. When {resource.name} comes online there, it gets what {owner} has.",
-            advice=_typed(owner, place, name, here),
+            advice=_typed(_tool(cluster), owner, place, name, here),
         )
 
 
@@ -390,11 +402,15 @@ def _unprotected(
     one = host if host in asked else asked[0] if asked else ""
     for other in asked:
         if other != one:
-            yield from _own_way(resource, top, (one, bare[one].at(top)), (other, bare[other].at(top)))
+            yield from _own_way(_tool(cluster), resource, top, (one, bare[one].at(top)), (other, bare[other].at(top)))
 
 
 def _own_way(
-    resource: Resource | None, top: KeyPath, one: tuple[str, KeyTree | None], other: tuple[str, KeyTree | None]
+    tool: Tool,
+    resource: Resource | None,
+    top: KeyPath,
+    one: tuple[str, KeyTree | None],
+    other: tuple[str, KeyTree | None],
 ) -> Iterator[Finding]:
     (host, truth), (node, copy) = one, other
     for path, name, here, right in _differences(copy or EMPTY, truth or EMPTY):
@@ -409,7 +425,7 @@ def _own_way(
             truth=right,
             why=f"{_named(place, name)} differs between {host} and {node}, and no checkpoint holds it: after a "
             "failover the service runs with the other node's setting.",
-            advice=_typed(node, place, name, right),
+            advice=_typed(tool, node, place, name, right),
         )
 
 
@@ -436,13 +452,15 @@ def _tool(cluster: Cluster) -> Tool:
     return Tool("nt4" if builds and min(builds) < FIRST_OF_WSFC else "wsfc")
 
 
-def _typed(node: str, key: KeyPath, name: str | None, data: Value | None) -> tuple[str, ...]:
+def _export(tool: Tool, key: str, file: str) -> str | None:
+    return tool.writer.program("reg export", Quoted(key), Quoted(file, optional=True))
+
+
+def _typed(tool: Tool, node: str, key: KeyPath, name: str | None, data: Value | None) -> tuple[str, ...]:
     """The command that gives a node that data; none where it cannot be typed, or is a secret."""
-    if data is not None and mask_of(data) is not None:
-        return ()
     kind = events.Change.DELETE if data is None else events.Change.SET
     event = events.Write(id=0, at=0, node=node, write=0, command=0, key=key, value=name, change=kind, data=data)
-    command = edit_command(event, node)
+    command = tool.edit(event, node)
     return () if command is None else (command,)
 
 

@@ -18,8 +18,10 @@ from failsim.explore.check import Check
 from failsim.explore.replay import tell
 from failsim.history import events
 from failsim.history.account import STOPPED
+from failsim.judge.command_line import LineWriter, Quoted, expanded_in
 from failsim.judge.conditions import OtherOwner, OwnerCondition
 from failsim.judge.verdict import Verdict
+from failsim.quoting import TargetShell, quote_powershell
 from failsim.registry import physical
 from failsim.scenario.document import compose
 from failsim.scenario.model import Scenario, Script
@@ -165,28 +167,28 @@ def _condition(
 ) -> OwnerCondition:
     owner, step = scenario.cluster.first_owner(role), scenario.steps[0]
     script = step.act if isinstance(step.act, Script) and step.act.shell != "prose" and not step.place.line else None
-    guard = f"On the node that owns {role}:"
+    guard, shell = f"On the node that owns {role}:", None
     if script is not None:
         local = script.node == owner and all(write.node == owner for write in verdict.writes)
         fixed = not local or owner.lower() in " ".join((script.text, *script.inputs.arguments)).lower()
-        guard = _guard(script.shell, scenario.cluster.profile, role, owner if fixed else None)
+        shell = TargetShell.POWERSHELL if script.shell == "powershell" else TargetShell.BATCH
+        writer = LineWriter(shell, expanded_in(script.text) if shell is TargetShell.BATCH else ())
+        guard = _guard(writer, scenario.cluster.profile, role, owner if fixed else None)
     return OwnerCondition(
-        role=role, owner=owner, others=others, untried=untried, guard=guard, is_script=script is not None
+        role=role, owner=owner, others=others, untried=untried, guard=guard, is_script=script is not None, shell=shell
     )
 
 
-def _guard(shell: str, profile: Profile, role: str, node: str | None) -> str:
+def _guard(writer: LineWriter, profile: Profile, role: str, node: str | None) -> str:
     """A line that stops a script unless this node owns the role. None: the node on which the script runs."""
-    name = "$env:COMPUTERNAME" if node is None else _literal(node)
-    elsewhere = f"(Get-ClusterGroup -Name {_literal(role)}).OwnerNode.Name -ne {name}"
-    if shell == "powershell":
-        message = _literal(f"{role} is not on {node or 'this node'}.")
+    name = "$env:COMPUTERNAME" if node is None else writer.literal(node, double=False)
+    elsewhere = f"(Get-ClusterGroup -Name {writer.literal(role, double=False)}).OwnerNode.Name -ne {name}"
+    if writer.shell is TargetShell.POWERSHELL:
+        message = quote_powershell(f"{role} is not on {node or 'this node'}.")
         return f"if ({elsewhere}) {{ throw {message} }}"
     if profile is Profile.NT4:  # these versions have no cluster cmdlets, and later ones no cluster.exe by default
-        status = f'cluster group "{role}" /status'.replace("%", "%%")
-        return f'{status} | find /i " {node or "%COMPUTERNAME%"} " >nul || exit /b 1'
-    return f'powershell -NoProfile -Command "if ({elsewhere}) {{ exit 1 }}" || exit /b 1'.replace("%", "%%")
-
-
-def _literal(text: str) -> str:
-    return "'" + text.replace("'", "''") + "'"
+        owner = '" %COMPUTERNAME% "' if node is None else Quoted(f" {node} ")
+        line = writer.program("cluster group", Quoted(role), "/status | find /i", owner, ">nul || exit /b 1")
+        if line is not None and not set(role) & set('%"'):  # a second cmd.exe reads each side of a pipe again
+            return line
+    return writer.powershell(f"if ({elsewhere}) {{ exit 1 }}", "powershell -NoProfile") + " || exit /b 1"

@@ -36,10 +36,10 @@ class LineWriter(msgspec.Struct, frozen=True):
         literals = (each for word, each in zip(words, written, strict=True) if isinstance(word, Quoted))
         return f"& {line}" if any(str(each).endswith("'") for each in literals) else line
 
-    def literal(self, text: str) -> str:
-        """A string for the code that is given to `powershell`."""
-        avoid = "".join(each[0] for each in self.expanded if each in text)
-        return quote_powershell(text, double=self.shell is TargetShell.POWERSHELL, avoid=avoid)
+    def literal(self, text: str, *, double: bool = True) -> str:
+        """A string for the code that is given to `powershell`. `double`: prefer double quotes, except for cmd.exe."""
+        avoid = "%" if self.shell is TargetShell.CMD else "".join(each[0] for each in self.expanded if each in text)
+        return quote_powershell(text, double=double and self.shell is TargetShell.POWERSHELL, avoid=avoid)
 
     def powershell(self, code: str, start: str = "powershell") -> str:
         """A line that runs PowerShell code. `start`: how cmd.exe starts PowerShell."""

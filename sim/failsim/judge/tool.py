@@ -17,6 +17,13 @@ from failsim.registry import KeyPath, as_typed
 
 _CLUSTER_EXE = re.compile(r"(?<![\w-])cluster(?:\.exe)?\s+(?:res|group|node)", re.IGNORECASE)
 _CMDLETS = re.compile(r"\b[A-Z][a-z]+-Cluster[A-Z]\w+")
+_POWERSHELL = re.compile(r"\s*(?:[&(]|[a-z]+-[a-z]+\s)", re.IGNORECASE)
+_WORD = re.compile(r'(?:"[^"]*"|\S)+')
+_SPECIAL = {
+    TargetShell.POWERSHELL: re.compile(r"""[$`\u201c-\u201e]|^[^"]*['(){},;&\u2018-\u201b](?!1$)"""),
+    TargetShell.BATCH: re.compile(r'%|^[^"]*[()^]'),
+}
+"""What a shell would not pass on as it is: the first kind even in double quotes, the second outside of them."""
 
 
 class Tool(msgspec.Struct, frozen=True):
@@ -50,6 +57,20 @@ class Tool(msgspec.Struct, frozen=True):
     def edit(self, event: events.Write, node: str) -> str | None:
         """Repeat a write on a node; None if no command can."""
         return edit_command(event, node, self.writer)
+
+    def repeat(self, command: str) -> str:
+        """A command of the history as a line of this block: a cmdlet, or a program with arguments in double quotes."""
+        if _POWERSHELL.match(command):
+            return self.writer.powershell(command)
+        if self.shell is TargetShell.CMD:
+            return command
+        words = [
+            Quoted(word.replace('"', "")) if _SPECIAL[self.shell].search(word) else word
+            for word in _WORD.findall(command)
+        ]
+        if not any(isinstance(word, Quoted) for word in words):
+            return command
+        return self.writer.program(*words) or command
 
     def online(self, resource: str) -> str:
         words = "cluster resource", Quoted(resource), "/online /wait"
@@ -92,7 +113,7 @@ class Tool(msgspec.Struct, frozen=True):
         return self._line(("cluster resource", Quoted(resource), "/privproperties", Quoted(f"{name}={value}")), code)
 
     def _line(self, words: tuple[str | Quoted, ...], cmdlet: str, **given: str) -> str:
-        """The call of cluster.exe; or the cmdlet, which also takes the names that the shell cannot pass to a program."""
+        """The call of cluster.exe; or the cmdlet, which also takes names that the shell cannot pass to a program."""
         writer = self.writer
         line = None if self.profile == "wsfc" else writer.program(*words)
         arguments = (f"-{name} {writer.literal(value)}" for name, value in given.items())

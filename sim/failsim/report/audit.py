@@ -109,7 +109,8 @@ def _show(finding: Finding, out: Console) -> None:
 
 def asked(finding: Finding) -> str:
     """What stands above the commands."""
-    return f"To keep what {finding.node} has, type:" if finding.kind in TYPE_IF_MEANT else "Type:"
+    verb = f"To keep what {finding.node} has, type" if finding.kind in TYPE_IF_MEANT else "Type"
+    return f"{verb}:" if finding.shell is None else f"{verb} {finding.shell.phrase}:"
 
 
 def instead(finding: Finding) -> str:

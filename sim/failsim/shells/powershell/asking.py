@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from failsim.quoting import quote_powershell
 from failsim.scenario.command import (
     Command,
     Request,
@@ -59,10 +60,9 @@ def quoted(value: Any) -> str:
     if isinstance(value, str) and (
         not text or not all(char.isalnum() or char in "\\:._-/%*" for char in text) or text[0] in "-%"
     ):
-        text = text.replace("'", "''")
-        return f"'{text}'"
+        return quote_powershell(text, verbatim=True)
     if isinstance(value, str) and text[:1].isdigit() and text.replace(".", "").isalnum():
-        return f"'{text}'"
+        return quote_powershell(text)
     return text
 
 
