@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from failsim.quoting import TargetShell
 from msgspec import Struct
 
 
@@ -19,6 +20,7 @@ class OwnerCondition(Struct, frozen=True, kw_only=True):
     """The procedure passes when `owner` owns `role`, and not with the `others`. `untried`: owners that were left out.
 
     `guard`: the line to add. In a script it stops the run on any other owner; in a ticket it says where to type.
+    `shell`: the shell that a script's guard is written for.
     """
 
     role: str
@@ -27,6 +29,7 @@ class OwnerCondition(Struct, frozen=True, kw_only=True):
     untried: tuple[str, ...] = ()
     guard: str
     is_script: bool
+    shell: TargetShell | None = None
 
     def to_json(self) -> dict[str, Any]:
         """Its entry under `owner_conditions`."""
@@ -36,4 +39,5 @@ class OwnerCondition(Struct, frozen=True, kw_only=True):
             "others": [{"owner": each.node, "passed": each.passed, "why": each.why} for each in self.others],
             "untried": list(self.untried),
             "guard": self.guard,
+            "shell": None if self.shell is None else str(self.shell),
         }

@@ -159,6 +159,8 @@ def _with_nodes(text: str, request: Request, names: Names) -> Request:
 
 def _words(text: str) -> list[Word]:
     """The words of a program's line. Raises CommandError where there is more than one on it."""
+    if text.lstrip().startswith("&") and "'" in text:  # only PowerShell has the call operator and single quotes
+        return powershell.program_words(text)
     words = split(text, carets=True)
     for word in words:
         if word.bare and (word.text in ("&&", "||") or word.text.startswith("|") or (word.text == "&" and word.offset)):

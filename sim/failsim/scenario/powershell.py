@@ -287,6 +287,14 @@ def _pipeline(line: str) -> list[_Call]:
     ]
 
 
+def program_words(line: str) -> list[Word]:
+    """The words that PowerShell passes to a program, from a line such as `& reg add 'KEY'`. Raises CommandError."""
+    call, *others = _pipeline(line)
+    if others or any(each.name for each in call.arguments):
+        raise MoreError("only PowerShell can tell which arguments the program gets", call.name.offset)
+    return [call.name, *map(_word, call.arguments)]
+
+
 def _argument(line: str, node: Any) -> Argument:
     kind, at, *what = node
     if kind == "value":

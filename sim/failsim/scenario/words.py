@@ -121,6 +121,8 @@ def split(text: str, *, carets: bool = False) -> list[Word]:
             if char == "\\":
                 slashes = len(text) - at - len(text[at:].lstrip("\\"))
                 at += slashes
+                if carets and not quote and text.startswith('^"', at):
+                    at += 1
                 if text[at : at + 1] != '"':
                     built += "\\" * slashes
                     continue
