@@ -16,6 +16,7 @@ from failsim.cluster.profile import GENERATIONS
 from failsim.cluster.properties import group_default, resource_default
 from failsim.cluster.state import Cluster, State
 from failsim.history import events
+from failsim.patterns import simple_wildcard
 from failsim.registry import KeyTree, Type, Value
 from failsim.scenario.cluster_names import PLACEHOLDER
 from failsim.scenario.command import (
@@ -162,7 +163,7 @@ def _checkpoints(plan: ClusterPlan, root: KeyTree, names: Iterable[str], pattern
 
 def wildcard(pattern: str) -> re.Pattern[str]:
     """`*` and `?`, whatever the case."""
-    return re.compile(re.escape(pattern).replace(r"\*", ".*").replace(r"\?", "."), re.IGNORECASE)
+    return re.compile(simple_wildcard(pattern), re.IGNORECASE)
 
 
 def of_group(cluster: Cluster, shell: Shell, request: OnGroup) -> str:

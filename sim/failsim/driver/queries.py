@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterable, Iterator
 
 from failsim.driver.outcomes import SUCCESS, Outcome, failed
+from failsim.patterns import simple_wildcard
 from failsim.registry import KeyPath, KeyTree, Value, Win32, type_name, upcase
 from failsim.scenario.command import CompareKeys, Listing, QueryKey, Search, Shell, Show, Target
 
@@ -141,10 +142,9 @@ def _listed(request: QueryKey, name: str, value: Value) -> bool:
 
 
 def _matches(search: Search, text: str) -> bool:
-    pattern = "".join({"*": ".*", "?": "."}.get(char, re.escape(char)) for char in search.text)
+    pattern = simple_wildcard(search.text if search.exact else f"*{search.text}*")
     flags = re.DOTALL if search.case else re.DOTALL | re.IGNORECASE
-    found = re.fullmatch(pattern, text, flags) if search.exact else re.search(pattern, text, flags)
-    return found is not None
+    return re.fullmatch(pattern, text, flags) is not None
 
 
 def _data_text(request: QueryKey, value: Value) -> str:

@@ -11,6 +11,7 @@ import multiprocessing
 import multiprocessing.connection
 import os
 import signal
+import sys
 import threading
 from collections.abc import Iterator
 from concurrent.futures import Executor, ProcessPoolExecutor
@@ -18,6 +19,9 @@ from contextlib import contextmanager
 
 PATIENCE = "10s"
 """How long a Dask scheduler may take to answer."""
+
+MOST_ON_WINDOWS = 61
+"""`ProcessPoolExecutor` refuses more workers on Windows (Python's documentation of `max_workers`)."""
 
 
 def cores() -> int:
@@ -30,6 +34,8 @@ def cores() -> int:
 @contextmanager
 def processes(jobs: int) -> Iterator[Executor]:
     """A pool of so many processes. Where the sweep is left in a hurry, they are ended, whatever they are at."""
+    if sys.platform == "win32":
+        jobs = min(jobs, MOST_ON_WINDOWS)
     before = set(multiprocessing.active_children())
     pool = ProcessPoolExecutor(jobs, mp_context=multiprocessing.get_context("spawn"), initializer=_begin)
     with _interrupts_held():

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
+from failsim.patterns import PatternLimitError, compiled
 from failsim.shells.batch import doubt, marks
 from failsim.shells.batch.state import Shell
 
@@ -38,7 +39,7 @@ def missing(shell: Shell, file: str) -> str:
 def _find(shell: Shell, words: list[str]) -> tuple[int, str]:
     letters, rest = _options(words)
     wanted = rest[0] if rest else ""
-    return _matching(shell, re.compile(re.escape(wanted), re.IGNORECASE if "i" in letters else 0), letters, rest[1:])
+    return _matching(shell, re.escape(wanted), letters, rest[1:])
 
 
 def _findstr(shell: Shell, words: list[str]) -> tuple[int, str]:
@@ -49,7 +50,7 @@ def _findstr(shell: Shell, words: list[str]) -> tuple[int, str]:
     made = [re.escape(pattern) if literal else _as_python(pattern) for pattern in patterns]
     start, end = ("^" if set("bx") & set(letters) else ""), ("$" if set("ex") & set(letters) else "")
     found = "|".join(f"{start}(?:{pattern}){end}" for pattern in made) or r"(?!)"
-    return _matching(shell, re.compile(found, re.IGNORECASE if "i" in letters else 0), letters, rest)
+    return _matching(shell, found, letters, rest)
 
 
 def _as_python(pattern: str) -> str:
@@ -76,17 +77,22 @@ def _as_python(pattern: str) -> str:
     return built
 
 
-def _matching(shell: Shell, pattern: re.Pattern[str], letters: str, files: list[str]) -> tuple[int, str]:
+def _matching(shell: Shell, pattern: str, letters: str, files: list[str]) -> tuple[int, str]:
     """The lines that match, or with `/v` those that do not; where nobody knows that of one, there may be more."""
     found: list[tuple[int, str]] = []
-    unsure = doubt.mark_in(shell, pattern.pattern)
+    unsure = doubt.mark_in(shell, pattern)
     for number, line in enumerate(_lines(shell, files), 1):
-        matches = marks.found_in(pattern, line)
+        try:
+            matches = marks.found_in(compiled(pattern, re.IGNORECASE if "i" in letters else 0), line)
+        except PatternLimitError as limit:
+            unsure = shell.unknown(f"depends on {limit}")
+            shell.unsure(unsure)
+            return shell.status, unsure
         if matches is None:
             unsure = unsure or doubt.mark_in(shell, line)
         elif matches != ("v" in letters):
             found.append((number, line))
-    if unsure and (not found or marks.DOUBTFUL.search(pattern.pattern)):
+    if unsure and (not found or marks.DOUBTFUL.search(pattern)):
         shell.unsure(unsure)
         return shell.status, unsure
     if "c" in letters:

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import re
 
+from failsim.patterns import Pattern
 from msgspec import Struct
 
 
@@ -91,8 +92,8 @@ def equal(one: str, other: str) -> bool | None:
     return None
 
 
-def found_in(pattern: re.Pattern[str], line: str) -> bool | None:
-    """Whether a pattern matches in a line; None: nobody knows."""
+def found_in(pattern: Pattern, line: str) -> bool | None:
+    """Whether a pattern matches in a line; None: nobody knows. Raises PatternLimitError."""
     if any(DOUBTFUL.search(match[0]) is None for match in pattern.finditer(line)):
         return True
     return None if DOUBTFUL.search(line) else False

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
+from failsim.patterns import wildcard
 from failsim.shells.windows import ENVIRONMENT, FOLDER, OTHERWISE, UNSET, otherwise
 
 KNOWN = {**ENVIRONMENT, "cd": FOLDER, "cmdcmdline": "cmd.exe", "cmdextversion": "2"}
@@ -38,5 +39,6 @@ def _sets(lines: tuple[str, ...]) -> re.Pattern[str]:
     for line in lines:
         for found in _SET.finditer(line):
             names |= {found["names"].strip(), *_ALSO.findall(line, found.end())}
-    parts = (".+".join(map(re.escape, _ANYTHING.split(name))) for name in sorted(names) if name)
+    split = (map(re.escape, _ANYTHING.split(name)) for name in sorted(names) if name)
+    parts = (wildcard([first, *(f".{piece}" for piece in others)]) for first, *others in split)
     return re.compile("|".join(parts) or r"(?!)", re.IGNORECASE)

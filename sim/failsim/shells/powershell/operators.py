@@ -13,6 +13,7 @@ from collections.abc import Callable
 from decimal import Decimal
 from typing import Any
 
+from failsim import patterns
 from failsim.shells.powershell import dates, enumerations
 from failsim.shells.powershell.enumerations import Member
 from failsim.shells.powershell.formatting import formatted
@@ -446,20 +447,26 @@ def like(text: Any, pattern: Any, cased: bool) -> bool:
     return wildcard(text_of(pattern), cased).fullmatch(text_of(text)) is not None
 
 
+def _beyond_limit(what: str) -> Unclear:
+    return Unclear(Unknown(f"depends on {what}"))
+
+
 @functools.lru_cache(512)
-def wildcard(pattern: str, cased: bool = False) -> re.Pattern[str]:
+def wildcard(pattern: str, cased: bool = False) -> patterns.Pattern:
     """`*`, `?`, `[a-c]` and a backtick before what means itself (about_Wildcards)."""
-    parts = []
+    patterns.check_length(pattern, _beyond_limit)
+    parts = [""]
     for piece in re.finditer(r"`(.)|\[([^\]]+)\]|([*?])|(.)", pattern, re.DOTALL):
         if piece[2] is not None:
             inner = re.sub(r"([\\^\[\]])", r"\\\1", piece[2])
-            parts.append(f"[{inner}]")
-        elif piece[3] is not None:
-            parts.append(".*" if piece[3] == "*" else ".")
+            parts[-1] += f"[{inner}]"
+        elif piece[3] == "*":
+            parts.append("")
         else:
-            parts.append(re.escape(piece[1] or piece[4]))
+            parts[-1] += "." if piece[3] else re.escape(piece[1] or piece[4])
     try:
-        return re.compile("".join(parts), re.DOTALL if cased else re.DOTALL | re.IGNORECASE)
+        flags = re.DOTALL if cased else re.DOTALL | re.IGNORECASE
+        return patterns.compiled(patterns.wildcard(parts), flags, _beyond_limit)
     except re.error:
         text = f"The specified wildcard character pattern is not valid: {pattern}"
         raise Trouble("RuntimeException", text, "System.Management.Automation.WildcardPatternException") from None
@@ -469,15 +476,16 @@ _ONLY_DOTNET = re.compile(r"(?<!\\)(?:\\\\)*\\(?:[pP]\{|[GZe]|c[A-Z])|\[[^\]]*-\
 
 
 @functools.lru_cache(512)
-def expression(pattern: str, cased: bool = False) -> re.Pattern[str]:
+def expression(pattern: str, cased: bool = False) -> patterns.Pattern:
     """A regular expression of .NET. Raises Trouble for one that is none, and for what Python's cannot say."""
+    patterns.check_length(pattern, _beyond_limit)
     if _ONLY_DOTNET.search(pattern):
         raise not_modelled(f"the regular expression {pattern}")
     pattern = re.sub(r"\(\?<([A-Za-z_]\w*)>", r"(?P<\1>", pattern)
     pattern = re.sub(r"\\k<(\w+)>", r"(?P=\1)", pattern).replace(r"\z", r"\Z")
     try:
-        return re.compile(pattern, re.NOFLAG if cased else re.IGNORECASE)
-    except (re.error, OverflowError, RecursionError) as error:
+        return patterns.compiled(pattern, re.NOFLAG if cased else re.IGNORECASE, _beyond_limit)
+    except (re.error, OverflowError) as error:
         if "(?" in pattern:  # .NET has more kinds of groups
             raise not_modelled(f"the regular expression {pattern}") from None
         text = f"The regular expression pattern {pattern} is not valid: {error}."
@@ -514,10 +522,20 @@ def _replace(left: Any, right: Any, cased: bool) -> Any:
     found = expression(text_of(given[0]) if given else "", cased)
     if any(isinstance(each, Block) for each in given):
         raise not_modelled("a script block after -replace")
-    replace = functools.partial(_substituted, text_of(given[1]) if len(given) > 1 else "")
+    template = text_of(given[1]) if len(given) > 1 else ""
     if isinstance(left, list):
-        return Array(found.sub(replace, text_of(item)) for item in left)
-    return found.sub(replace, text_of(left))
+        return Array(_replaced(found, template, text_of(item)) for item in left)
+    return _replaced(found, template, text_of(left))
+
+
+def _replaced(pattern: patterns.Pattern, template: str, text: str) -> str:
+    parts, start, length = [], 0, 0
+    for found in pattern.finditer(text):
+        parts.append(text[start : found.start()] + (_substituted(template, found) if "$" in template else template))
+        start, length = found.end(), length + len(parts[-1])
+        if length > len(text) + LONGEST:
+            raise TooMuch
+    return "".join(parts) + text[start:]
 
 
 def _substituted(template: str, found: re.Match[str]) -> str:
@@ -525,7 +543,8 @@ def _substituted(template: str, found: re.Match[str]) -> str:
     places = sorted(range(found.re.groups + 1), key=lambda place: place in found.re.groupindex.values())
     parts = {str(number): found[place] for number, place in enumerate(places)} | found.groupdict()
     parts |= {"&": found[0], "$": "$", "_": found.string, "+": found[places[-1]]}
-    parts |= {"`": found.string[: found.start()], "'": found.string[found.end() :]}
+    if "$`" in template or "$'" in template:  # these copy the text for each match
+        parts |= {"`": found.string[: found.start()], "'": found.string[found.end() :]}
     return re.sub(r"\$(?:([0-9]+|[&$_+`'])|\{(\w+)\})", lambda it: parts.get(it[1] or it[2], it[0]) or "", template)
 
 
@@ -551,7 +570,7 @@ def _split(left: Any, right: Any, cased: bool) -> Array:
     return Array(parts, "string")
 
 
-def _split_text(found: re.Pattern[str], text: str, most: int) -> list[str]:
+def _split_text(found: patterns.Pattern, text: str, most: int) -> list[str]:
     parts: list[str] = []
     start = 0
     for place in found.finditer(text):

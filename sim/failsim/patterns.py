@@ -1,0 +1,267 @@
+"""Patterns that come from a script, matched with a limit on the work that they may cause.
+
+`re` can backtrack for hours and cannot be stopped. So `_Search` first walks the same search and counts its steps, and
+`re` is called only if the count stays within the limit. The result always comes from `re`, and the count depends on
+nothing but the pattern and the text.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import lru_cache
+from re import _compiler, _parser  # type: ignore[attr-defined]  # the only access to the syntax tree of a pattern
+from typing import Any
+
+MOST_STEPS, STEPS_PER_CHARACTER = 100_000, 5
+"""The limit for one pattern and one text. A step is one attempt to match one part of the pattern."""
+LONGEST, DEEPEST = 20_000, 50
+"""The limits for the characters of a pattern and for the nesting of its groups."""
+
+_SCANNED = 64
+"""`re` scans this many characters for the price of one step."""
+_PLAIN = 32
+"""At most this many characters of a pattern are matched in one step."""
+_CHARACTERS = ("LITERAL", "NOT_LITERAL", "ANY", "IN")
+_FIXED = (*_CHARACTERS, "AT", "FAILURE")
+
+_Error = Callable[[str], Exception]
+_Part = tuple[Any, ...]
+"""A kind, its arguments, and last the part that follows it. The empty tuple ends a pattern."""
+_State = tuple[_Part, int, Any, dict[int, tuple[int, int]]]
+"""The next part, the position in the text, the open loops and groups as a linked list, and the spans of the groups."""
+
+
+class PatternLimitError(Exception):
+    """A pattern exceeds a limit, so whether it matches is unknown. The message completes "depends on ..."."""
+
+
+def wildcard(pieces: Sequence[str]) -> str:
+    """The expression for `fullmatch` that has `*` between these pieces, which are expressions of fixed width.
+
+    The first place where a piece fits is always the best, so the expression never goes back to try another.
+    """
+    first, *others = pieces
+    return first + "".join(f"(?>.*?{piece})" for piece in others[:-1]) + (f".*{others[-1]}" if others else "")
+
+
+def simple_wildcard(pattern: str) -> str:
+    """The same for a pattern in which only `*` and `?` are special."""
+    return wildcard([re.escape(piece).replace(r"\?", ".") for piece in pattern.split("*")])
+
+
+def check_length(pattern: str, error: _Error = PatternLimitError) -> None:
+    """Raises `error` for a pattern that is too long to translate or compile."""
+    if len(pattern) > LONGEST:
+        raise error(f"a pattern of more than {LONGEST:,} characters")
+
+
+@lru_cache(512)
+def compiled(pattern: str, flags: int = 0, error: _Error = PatternLimitError) -> Pattern:
+    """Like `re.compile`. `error` makes the exception that is raised at a limit, here or by the pattern's methods."""
+    check_length(pattern, error)
+    try:
+        return Pattern(pattern, flags, error)
+    except RecursionError:  # from `_parts`, or from the parser of `re` far beyond that depth
+        raise error(f"a pattern with groups nested more than {DEEPEST} deep") from None
+
+
+class Pattern:
+    """Like `re.Pattern`, but each method raises `error` instead of taking too long."""
+
+    def __init__(self, pattern: str, flags: int, error: _Error) -> None:
+        self.pattern, self.error = pattern, error
+        self._real = re.compile(pattern, flags)
+        tree = _parser.parse(pattern, flags)
+        self.first = _parts(tree, self._real.flags, (), 0)
+        self.prefix = _real(_prefix(tree), self._real.flags)
+
+    def search(self, text: str) -> re.Match[str] | None:
+        next(_Search(self, text).starts(), None)
+        return self._real.search(text)
+
+    def fullmatch(self, text: str) -> re.Match[str] | None:
+        _Search(self, text).match((self.first, 0, None, {}), range(len(text), len(text) + 1))
+        return self._real.fullmatch(text)
+
+    def finditer(self, text: str) -> Iterator[re.Match[str]]:
+        for _ in _Search(self, text).starts():
+            pass
+        return self._real.finditer(text)
+
+
+def _prefix(items: Iterable[Any]) -> list[Any]:
+    """Items of a syntax tree with which every match begins, and which match without backtracking."""
+    found = []
+    for kind, given in items:
+        match kind.name, given:
+            case name, _ if name in _FIXED:
+                found.append((kind, given))
+                continue
+            case "BRANCH", (_, ways):
+                found.append((kind, (None, [_tree(_prefix(way)) for way in ways])))
+            case ("SUBPATTERN", (_, 0, 0, body)) | ("MAX_REPEAT" | "MIN_REPEAT", (1, _, body)):
+                found += _prefix(body)
+        break
+    return found
+
+
+def _tree(items: Iterable[Any]) -> Any:
+    return _parser.SubPattern(_parser.State(), list(items))
+
+
+def _real(items: Iterable[Any], flags: int) -> Any:
+    """These items of a syntax tree as a pattern of `re`."""
+    return _compiler.compile(_tree(items), flags)
+
+
+def _parts(items: Iterable[Any], flags: int, then: _Part, depth: int) -> _Part:
+    """The first part of a sequence in the syntax tree. The chain is built backward from `then`, which follows it."""
+    if depth > DEEPEST:
+        raise RecursionError
+
+    def inner(body: Iterable[Any], after: _Part = (), within: int = flags) -> _Part:
+        return _parts(body, within, after, depth + 1)
+
+    left = list(items)
+    while left:
+        plain: list[Any] = []
+        while left and len(plain) < _PLAIN and left[-1][0].name in _FIXED:
+            plain.insert(0, left.pop())
+        if plain:
+            then = "plain", _real(plain, flags), then
+            continue
+        kind, given = left.pop()
+        match kind.name, given:
+            case "BRANCH", (_, ways):
+                then = "either", [inner(way, then) for way in ways], then
+            case "SUBPATTERN", (group, added, removed, body):
+                then = "open", inner(body, ("close", group, then), (flags | added) & ~removed)
+            case "ATOMIC_GROUP", body:
+                then = "atomic", inner(body), then
+            case "POSSESSIVE_REPEAT", _:
+                then = "atomic", inner([(_parser.MAX_REPEAT, given)]), then
+            case "MAX_REPEAT" | "MIN_REPEAT", (low, high, body):
+                lazy = kind.name == "MIN_REPEAT"
+                if len(body) == 1 and body[0][0].name in _CHARACTERS:
+                    run = _real([(_parser.MAX_REPEAT, (0, _parser.MAXREPEAT, body))], flags)
+                    then = "run", run, low, high, lazy, then
+                else:
+                    then = "loop", inner(body, ("again",)), low, high, lazy, then
+            case "ASSERT" | "ASSERT_NOT", (direction, body):
+                then = "look", inner(body), body.getwidth()[0] if direction < 0 else 0, kind.name == "ASSERT", then
+            case "GROUPREF", group:
+                then = "same", group, bool(flags & re.IGNORECASE), then
+            case "GROUPREF_EXISTS", (group, yes, no):
+                then = "if", group, inner(yes, then), inner(no or (), then)
+            case _:
+                raise re.error(f"{kind.name} is not supported")
+    return then
+
+
+class _Search:
+    """Tries the ways to match one text in the order in which `re` tries them, and counts the steps."""
+
+    def __init__(self, pattern: Pattern, text: str) -> None:
+        self.pattern, self.text = pattern, text
+        self.limit = MOST_STEPS + STEPS_PER_CHARACTER * len(text)
+        self.steps = 0
+
+    def count(self, scanned: int = 0) -> None:
+        self.steps += 1 + scanned // _SCANNED
+        if self.steps > self.limit:
+            raise self.pattern.error(f"a pattern that needs more than {self.limit:,} steps to match")
+
+    def starts(self) -> Iterator[int]:
+        """Where each match begins."""
+        can_skip = len(self.pattern.pattern) * len(self.text) <= _SCANNED * self.limit * 4
+        at, empty = 0, -1
+        while at <= len(self.text):
+            if can_skip:
+                if (candidate := self.pattern.prefix.search(self.text, at)) is None:
+                    return
+                at = candidate.start()
+            found = self.match((self.pattern.first, at, None, {}), range(at + (at == empty), len(self.text) + 1))
+            if found is None:
+                at += 1
+                continue
+            yield at
+            at, empty = found[1], found[1] if found[1] == at else -1
+
+    def match(self, state: _State, ends: range | None = None) -> _State | None:
+        """The state after the first way to match that ends within `ends`; None if there is no such way."""
+        choices = [iter((state,))]
+        while choices:
+            taken = next(choices[-1], None)
+            if taken is None:
+                choices.pop()
+            elif taken[0]:
+                self.count()
+                choices.append(self._ways(*taken))
+            elif ends is None or taken[1] in ends:
+                return taken
+            else:
+                self.count()
+        return None
+
+    def _ways(self, part: _Part, at: int, around: Any, groups: dict[int, tuple[int, int]]) -> Iterator[_State]:
+        """The states to which one part can lead, the preferred one first."""
+        text, then = self.text, part[-1]
+        match part:
+            case "plain", real, _:
+                if found := real.match(text, at):
+                    yield then, found.end(), around, groups
+            case "run", real, low, high, lazy, _:
+                for end in self._ends(real, at, low, high, lazy, then):
+                    yield then, end, around, groups
+            case "either", ways, _:
+                for way in ways:
+                    yield way, at, around, groups
+            case "open", _:
+                yield then, at, (at, around), groups
+            case "close", group, _:
+                self.count(len(groups))
+                yield then, at, around[1], {**groups, group: (around[0], at)}
+            case "loop", *_:
+                yield ("again",), at, ((part, 0, -1), around), groups
+            case ("again",):
+                (loop, rounds, before), outside = around
+                _, body, low, high, lazy, then = loop
+                required = rounds < low
+                ways = [] if required else [(then, at, outside, groups)]
+                if required or (rounds < high and at != before):  # an optional round that matches nothing is the last
+                    ways.insert(lazy, (body, at, ((loop, rounds + 1, before if required else at), outside), groups))
+                yield from ways
+            case "atomic", body, _:
+                if inner := self.match((body, at, None, groups)):
+                    yield then, inner[1], around, inner[3]
+            case "look", body, back, wanted, _:
+                inner = self.match((body, at - back, None, groups)) if at >= back else None
+                if (inner is not None) == wanted:
+                    yield then, at, around, inner[3] if inner else groups
+            case "same", group, any_case, _ if group in groups:
+                old = text[slice(*groups[group])]
+                new = text[at : at + len(old)]
+                self.count(len(old))
+                if new == old or (any_case and new.lower() == old.lower()):
+                    yield then, at + len(old), around, groups
+            case "if", group, yes, no:
+                yield yes if group in groups else no, at, around, groups
+
+    def _ends(self, run: Any, at: int, low: int, high: int, lazy: bool, then: _Part) -> Iterator[int]:
+        """Where a run of characters can end. A block of positions where `then` cannot match costs only one step."""
+        while then and then[0] in ("open", "close"):
+            then = then[-1]
+        blocks = self._blocks(run, at, at + low, min(at + high, len(self.text)))
+        for ends in blocks if lazy else reversed(list(blocks)):
+            if then[:1] != ("plain",) or then[1].search(self.text, ends.start, ends.stop + _PLAIN + 1):
+                yield from ends if lazy else reversed(ends)
+
+    def _blocks(self, run: Any, at: int, first: int, last: int) -> Iterator[range]:
+        """The positions from `first` to `last` that a run from `at` reaches, in blocks."""
+        for start in range(at, last + 1, _SCANNED):
+            end = run.match(self.text, start, min(start + _SCANNED, last)).end()
+            yield range(max(start, first), min(end + 1, start + _SCANNED))
+            if end < start + _SCANNED:
+                return
+            self.count()
