@@ -1,4 +1,4 @@
-"""Read the forms that scripts are generated from: `powershell.txt` and `batch.txt`.
+"""Read the forms that scripts are generated from: `powershell.txt`, `batch.txt` and `hazards.txt`.
 
 A form starts with `== KIND NAME FREQUENCY TAG...`. The first form of each kind is the plainest one.
 
@@ -9,6 +9,7 @@ A form starts with `== KIND NAME FREQUENCY TAG...`. The first form of each kind 
 | `+fresh` | the code inside sees no variables and functions from outside |
 | `@` | the form acts on the node `<target>` |
 | `~` | the form cannot run with the stubs in `pwsh` |
+| `%condition` | the script must also run under this `pwsh.Condition` |
 | `#feature` | the form depends on this feature of the interpreter |
 
 The lines that follow are a template. `<name>` is replaced by a fact (see `generator.Place`), `<$name>` by a random
@@ -45,7 +46,7 @@ class Form:
 
 @cache
 def forms(shell: str) -> tuple[Form, ...]:
-    """All forms of `powershell` or `batch`."""
+    """All forms of `powershell`, `batch` or `hazards`."""
     found = []
     for entry in Path(__file__).with_name(f"{shell}.txt").read_text(encoding="utf-8").split("\n== ")[1:]:
         header, _, template = entry.rstrip().partition("\n")

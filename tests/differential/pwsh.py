@@ -1,4 +1,4 @@
-"""Run scripts in real PowerShell against a stub cluster and registry, and record what they change.
+"""Run scripts in real PowerShell against a stub cluster and registry, and record what they do.
 
 One `pwsh` process runs all scripts, each in a new runspace. A runspace has only the stubs in `stubs/` and the cmdlets
 that `stubs/run.ps1` lists, and starts no programs. This prevents accidents, but it is not a sandbox: .NET is available.
@@ -11,8 +11,9 @@ import json
 import os
 import shutil
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
+from enum import StrEnum
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -27,11 +28,27 @@ PWSH = shutil.which("pwsh") if os.name == "posix" else None
 """On Windows, a script could reach the real registry through .NET, so the tests do not run there."""
 
 
+class Condition(StrEnum):
+    """A way in which a run differs from the normal one, where every command succeeds and every answer is yes."""
+
+    WHAT_IF = "what-if"
+    ANSWER_NO = "answer-no"
+    COPY_FAILS = "copy-fails"
+    NODE_PAUSED = "node-paused"  # the last node
+    STOP_TIMES_OUT = "stop-times-out"  # the command returns without an error, and the resource is still online
+    KEYS_STAY = "keys-stay"  # New-Item -Force on an existing key is recorded, but deletes nothing
+
+
 @dataclass(frozen=True)
 class Executed:
-    """What a script did in `pwsh`. `problems`: an error that ended it, and commands or options that have no stub."""
+    """What a script did in `pwsh`.
+
+    `effects`: the changes in `trace` and everything else that the stubs record, in order (see `equivalence.py`).
+    `problems`: a syntax error, an error that ended the script, and commands or options that have no stub.
+    """
 
     trace: Trace
+    effects: Trace
     problems: tuple[str, ...]
 
 
@@ -42,13 +59,16 @@ def require_pwsh() -> None:
         pytest.skip("needs PowerShell 7 (pwsh) on the PATH, on Linux or macOS")
 
 
-def execute(scripts: Sequence[Script]) -> list[Executed]:
-    """Run each script on the first node of a new copy of the cluster in `cluster.yaml`."""
+def execute(scripts: Sequence[Script], conditions: Sequence[Collection[Condition]] = ()) -> list[Executed]:
+    """Run each script on the first node of a new copy of the cluster in `cluster.yaml`, under its own conditions."""
     assert PWSH is not None
     with TemporaryDirectory(prefix="failsim-") as name:
         folder = Path(name)
-        paths = [str(save(script, folder / str(number))) for number, script in enumerate(scripts)]
-        (folder / "job.json").write_text(json.dumps({"scripts": paths, **_initial_state()}), encoding="utf-8")
+        runs = [
+            {"path": str(save(script, folder / str(number))), "conditions": sorted(given)}
+            for number, (script, given) in enumerate(zip(scripts, conditions or [()] * len(scripts), strict=True))
+        ]
+        (folder / "job.json").write_text(json.dumps({"runs": runs, **_initial_state()}), encoding="utf-8")
         variables = {
             **{key: value for key, value in os.environ.items() if key.startswith(("DOTNET_", "LD_")) or key == "PATH"},
             **dict.fromkeys(("HOME", "TEMP", "TMPDIR"), name),
@@ -68,7 +88,11 @@ def execute(scripts: Sequence[Script]) -> list[Executed]:
         )
         assert done.returncode == 0, done.stdout + done.stderr
         results = json.loads((folder / "results.json").read_text(encoding="utf-8"))
-    return [Executed(tuple(Change(*change) for change in each["trace"]), tuple(each["problems"])) for each in results]
+    return [Executed(_trace(each["trace"]), _trace(each["effects"]), tuple(each["problems"])) for each in results]
+
+
+def _trace(rows: list[list[Any]]) -> Trace:
+    return tuple(Change(*row) for row in rows)
 
 
 def _initial_state() -> dict[str, Any]:

@@ -54,6 +54,14 @@ public class RegistryKey
     public RegistryValueKind GetValueKind(string name) => data.Values.GetValueOrDefault(name).Kind;
     public void Close() { }
 
+    // Records that one value is read, or all of them if the name is empty.
+    public void Observe(string action, string name)
+    {
+        if (name == "") name = null;
+        var values = (name == null ? GetValueNames() : [name]).Select(each => $"{each}={GetValue(each)}");
+        World.Effects.Add([action, data.Node, data.Path, name, null, string.Join(' ', values)]);
+    }
+
     public RegistryKey OpenSubKey(string path, bool writable = false)
     {
         var found = Names(path).Aggregate(data, (key, name) => key?.Keys.GetValueOrDefault(name));
@@ -150,7 +158,8 @@ public class RegistryProvider : NavigationCmdletProvider, IDynamicPropertyCmdlet
     {
         if (!ShouldProcess(path)) return;
         if (ItemExists(path) && !Force) { Fail($"The key {path} exists."); return; }
-        if (ItemExists(path)) RemoveItem(path, true);
+        if (ItemExists(path)) World.Observe("recreate", World.Here, RegistryKey.BelowRoot(path));
+        if (ItemExists(path) && !World.Has("keys-stay")) RemoveItem(path, true);
         Registry.LocalMachine.CreateSubKey(RegistryKey.BelowRoot(path));
         GetItem(path);
     }
@@ -161,6 +170,12 @@ public class RegistryProvider : NavigationCmdletProvider, IDynamicPropertyCmdlet
     }
 
     public void GetProperty(string path, Collection<string> names)
+    {
+        foreach (var name in names?.Count > 0 ? names : [""]) Open(path).Observe("read", name);
+        WriteValues(path, names);
+    }
+
+    void WriteValues(string path, Collection<string> names)
     {
         var result = new PSObject();
         foreach (var name in names?.Count > 0 ? names.Where(name => Has(path, name)) : Open(path).GetValueNames())
@@ -181,7 +196,7 @@ public class RegistryProvider : NavigationCmdletProvider, IDynamicPropertyCmdlet
         if (!ShouldProcess(path)) return;
         if (Open(path).GetValue(name) != null && !Force) { Fail($"The value '{name}' exists."); return; }
         Open(path).SetValue(name, value, string.IsNullOrEmpty(type) ? RegistryValueKind.Unknown : Enum.Parse<RegistryValueKind>(type, true));
-        GetProperty(path, [name]);
+        WriteValues(path, [name]);
     }
 
     public void ClearProperty(string path, Collection<string> names)

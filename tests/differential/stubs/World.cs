@@ -1,4 +1,4 @@
-// The state of the stub cluster, and the record of what a script changes.
+// The state of the stub cluster, and the record of what a script does.
 using System;
 using System.Collections;
 using System.Collections.Generic;
@@ -38,6 +38,7 @@ public class Group : Named
         var online = Resources().Where(each => each.State == ResourceState.Online).ToList();
         online.ForEach(each => each.Enter(ResourceState.Offline));
         OwnerNode = target;
+        World.Observe("move", target.Name, Name);
         online.ForEach(each => each.Enter(ResourceState.Online));
     }
 }
@@ -51,6 +52,7 @@ public class Resource : Named
 
     public void Enter(ResourceState state)
     {
+        if (state == ResourceState.Offline && World.Has("stop-times-out")) return;
         if (state != State) World.Record(state.ToString().ToLowerInvariant(), OwnerNode.Name, Name);
         State = state;
     }
@@ -62,7 +64,11 @@ public static class World
     public static List<Node> Nodes;
     public static List<Group> Groups;
     public static List<Resource> Resources;
-    public static List<object[]> Trace;
+    // Trace has the changes of the registry and of resources. Effects has these and everything else, in order.
+    public static List<object[]> Trace, Effects;
+    // See Condition in ../pwsh.py.
+    public static string[] Conditions;
+    public static int Sleeps;
     public static List<string> Problems;
 
     // The node that the current code runs on.
@@ -75,7 +81,7 @@ public static class World
     public static void Reset(string[] nodes)
     {
         Nodes = nodes.Select(name => new Node { Name = name }).ToList();
-        (Groups, Resources, Trace, Problems) = (new(), new(), new(), new());
+        (Groups, Resources, Trace, Effects, Problems, Sleeps) = (new(), new(), new(), new(), new(), 0);
         RegistryKey.Reset();
     }
 
@@ -87,7 +93,15 @@ public static class World
     public static void AddResource(string name, string group, string type) => Resources.Add(
         new Resource { Name = name, OwnerGroup = Groups.Find(each => each.Equals(group)), ResourceType = new Named { Name = type } });
 
-    public static void Record(params object[] change) => Trace.Add(change);
+    public static void Record(params object[] change)
+    {
+        Trace.Add(change);
+        Effects.Add(change);
+    }
+
+    public static void Observe(string action, string node, string subject) => Effects.Add([action, node, subject]);
+
+    public static bool Has(string condition) => Conditions.Contains(condition);
 
     public static Exception Unsupported(string what)
     {
@@ -110,6 +124,9 @@ public static class World
         };
         foreach (DictionaryEntry each in variables) runspace.SessionStateProxy.SetVariable((string)each.Key, each.Value);
         using var shell = PowerShell.Create(runspace).AddScript(code);
+        shell.Streams.Information.DataAdding += (_, added) => Observe("message", "", $"{added.ItemAdded}");
+        shell.Streams.Warning.DataAdding += (_, added) => Observe("message", "", $"{added.ItemAdded}");
+        shell.Streams.Error.DataAdding += (_, added) => Observe("error", "", $"{added.ItemAdded}");
         foreach (var each in arguments ?? []) shell.AddArgument(each);
         Here = NodeNamed(node).Name;
         try { return shell.Invoke().ToArray(); }

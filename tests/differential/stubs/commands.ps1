@@ -81,15 +81,83 @@ function Move-ClusterGroup {
 function Suspend-ClusterNode {
     param([Parameter(Position = 0)][string]$Name, [switch]$Drain, [switch]$Wait)
     [Stubs.World]::NodeNamed($Name).State = 'Paused'
+    [Stubs.World]::Observe('pause', $Name, 'node')
     if ($Drain) { $null = Get-ClusterNode $Name | Get-ClusterGroup | Move-ClusterGroup }
 }
 
 function Resume-ClusterNode {
     param([Parameter(Position = 0)][string]$Name)
     [Stubs.World]::NodeNamed($Name).State = 'Up'
+    [Stubs.World]::Observe('resume', $Name, 'node')
 }
 
-function Start-Sleep { param([Parameter(Position = 0)][double]$Seconds, [int]$Milliseconds) }
+function Add-ClusterCheckpoint {
+    # Like the real cmdlet, it has no -WhatIf and returns an object.
+    param([Parameter(Position = 0)][string]$ResourceName, [string]$RegistryCheckpoint)
+    $resource = Get-ClusterResource $ResourceName -ErrorAction Stop
+    [Stubs.World]::Observe('add-checkpoint', $resource.Name, $RegistryCheckpoint)
+    [Stubs.Named]@{ Name = $RegistryCheckpoint }
+}
+
+function Remove-ClusterCheckpoint {
+    [CmdletBinding(SupportsShouldProcess)]
+    param([Parameter(Position = 0)][string]$ResourceName, [string]$CheckpointName, [switch]$RegistryCheckpoint, [switch]$Force)
+    $resource = Get-ClusterResource $ResourceName -ErrorAction Stop
+    if (-not $PSCmdlet.ShouldProcess($CheckpointName)) { return }
+    if (-not $Force -and (Read-Host 'Remove the checkpoint?') -ne 'Y') { return }
+    [Stubs.World]::Observe('remove-checkpoint', $resource.Name, $CheckpointName)
+}
+
+function Start-Sleep {
+    param([Parameter(Position = 0)][double]$Seconds, [int]$Milliseconds)
+    if (++[Stubs.World]::Sleeps -gt 20) { throw 'The script waits forever.' }
+    [Stubs.World]::Observe('sleep', '', "$Seconds s $Milliseconds ms")
+}
+
+function Read-Host {
+    param([Parameter(Position = 0)][string]$Prompt)
+    [Stubs.World]::Observe('prompt', '', $Prompt)
+    if ([Stubs.World]::Has('answer-no')) { 'N' } else { 'Y' }
+}
+
+function Copy-Item {
+    # Files only; nothing is copied.
+    [CmdletBinding(SupportsShouldProcess)]
+    param([Parameter(Position = 0)][string]$Path, [Parameter(Position = 1)][string]$Destination, [switch]$Force, [switch]$Recurse)
+    if (-not $PSCmdlet.ShouldProcess($Path)) { return }
+    [Stubs.World]::Observe('copy', $env:COMPUTERNAME, "$Path $Destination")
+    if ([Stubs.World]::Has('copy-fails')) {
+        $PSCmdlet.WriteError([Management.Automation.ErrorRecord]::new([IO.IOException]'The file is in use.', 'Stub', 'WriteError', $Path))
+    }
+}
+
+function robocopy.exe {
+    [Stubs.World]::Observe('copy', $env:COMPUTERNAME, "$args")
+    $global:LASTEXITCODE = if ([Stubs.World]::Has('copy-fails')) { 8 } else { 1 }
+}
+
+function Restart-Computer {
+    [CmdletBinding(SupportsShouldProcess)]
+    param([Parameter(Position = 0)][string[]]$ComputerName = $env:COMPUTERNAME, [switch]$Force, [switch]$Wait)
+    foreach ($node in $ComputerName) { if ($PSCmdlet.ShouldProcess($node)) { [Stubs.World]::Observe('restart', $node, 'computer') } }
+}
+
+function Restart-Service {
+    [CmdletBinding(SupportsShouldProcess)]
+    param([Parameter(Position = 0)][string]$Name)
+    if ($PSCmdlet.ShouldProcess($Name)) { [Stubs.World]::Observe('restart', $env:COMPUTERNAME, $Name) }
+}
+
+function icacls.exe {
+    [Stubs.World]::Observe('program', $env:COMPUTERNAME, "icacls $args")
+    $global:LASTEXITCODE = 0
+}
+
+function billingctl.exe {
+    # An invented program, which failsim cannot analyze.
+    [Stubs.World]::Observe('unanalyzed', $env:COMPUTERNAME, "billingctl $args")
+    $global:LASTEXITCODE = 0
+}
 
 function New-PSSession {
     param([Parameter(Position = 0)][string]$ComputerName)
@@ -175,6 +243,8 @@ function cluster.exe {
         '^/off(line)?$' { & "Stop-Cluster$noun" $name | Out-String }
         '^/on(line)?$' { & "Start-Cluster$noun" $name | Out-String }
         '^/move(?:to)?:(.+)$' { Move-ClusterGroup $name $Matches[1] | Out-String }
+        '^/addcheck(?:points)?:"?([^"]+)' { Add-ClusterCheckpoint $name -RegistryCheckpoint $Matches[1] | Out-String }
+        '^/removecheck(?:points)?:"?([^"]+)' { Remove-ClusterCheckpoint $name -CheckpointName $Matches[1] -Force -WhatIf:$false }
         '^/wait' { }
         default { throw [Stubs.World]::Unsupported("cluster $_") }
     }
@@ -190,7 +260,7 @@ function reg.exe {
         $options[$option] = if ($option -in '/v', '/t', '/d') { $words[++$i] }
     }
     $global:LASTEXITCODE = 0
-    if ($verb -eq 'export') { return }
+    if ($verb -eq 'export') { return [Stubs.Registry]::LocalMachine.OpenSubKey([Stubs.RegistryKey]::BelowRoot($path)).Observe('backup', '') }
     if ($verb -eq 'import') {
         switch -Regex (Get-Content $path) {
             '^\[(.*)\]$' { $key = $Matches[1] }
@@ -207,6 +277,7 @@ function reg.exe {
     $name = $options['/v']
     if (-not $name -or ($verb -ne 'query' -and -not $options.ContainsKey('/f'))) { throw [Stubs.World]::Unsupported("reg $args") }
     $key = $root.OpenSubKey($path, $true)
+    if ($verb -eq 'query' -and $key) { $key.Observe('read', $name) }
     if ($verb -eq 'add') {
         $root.CreateSubKey($path).SetValue($name, $options['/d'], @{ REG_SZ = 'String'; REG_DWORD = 'DWord' }[$options['/t'] ?? 'REG_SZ'])
     } elseif ($verb -notin 'query', 'delete') {

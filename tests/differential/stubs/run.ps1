@@ -39,18 +39,30 @@ $null = New-Item modules/FailoverClusters/FailoverClusters.psm1 -Force
 $env:PSModulePath = "$PWD/modules"
 $env:PATH = ''
 
-$results = foreach ($script in $job.scripts) {
+# After a script, $? is false only if it called exit with a code other than 0.
+$call = 'Set-Location (Split-Path $args[0]); $options = $args[1]; & $args[0] @options
+    [Stubs.World]::Observe("exit", "", $(if ($?) { 0 } else { $LASTEXITCODE }))'
+
+$results = foreach ($run in $job.runs) {
+    [Stubs.World]::Conditions = $run.conditions
     [Stubs.World]::Reset($job.nodes)
     foreach ($each in $job.groups) { [Stubs.World]::AddGroup($each[0], $each[1]) }
     foreach ($each in $job.resources) { [Stubs.World]::AddResource($each[0], $each[1], $each[2]) }
     foreach ($each in $job.keys) { $null = [Stubs.RegistryKey]::Root($each[0]).CreateSubKey($each[1]) }
     foreach ($each in $job.values) { [Stubs.RegistryKey]::Root($each[0]).CreateSubKey($each[1]).SetValue($each[2], $each[3], $each[4]) }
     [Stubs.World]::Trace.Clear()
+    [Stubs.World]::Effects.Clear()
+    if ([Stubs.World]::Has('node-paused')) { [Stubs.World]::Nodes[-1].State = 'Paused' }
+    $options = if ([Stubs.World]::Has('what-if')) { @{ WhatIf = $true } } else { @{} }
+    $syntax = $null
+    $null = [Management.Automation.Language.Parser]::ParseFile($run.path, [ref]$null, [ref]$syntax)
+    if ($syntax) { [Stubs.World]::Problems.Add("syntax error: $($syntax[0].Message)") }
     try {
-        $null = [Stubs.World]::Run($job.nodes[0], 'Set-Location (Split-Path $args[0]); & $args[0]', @($script), @{})
+        $null = [Stubs.World]::Run($job.nodes[0], $call, @($run.path, $options), @{})
     } catch {
+        [Stubs.World]::Observe('exit', '', "1: $($_.Exception.InnerException.Message)")
         [Stubs.World]::Problems.Add("ended by an error: $($_.Exception.InnerException.Message)")
     }
-    @{ trace = [Stubs.World]::Trace.ToArray(); problems = [Stubs.World]::Problems.ToArray() }
+    @{ trace = [Stubs.World]::Trace.ToArray(); effects = [Stubs.World]::Effects.ToArray(); problems = [Stubs.World]::Problems.ToArray() }
 }
 ConvertTo-Json @($results) -Depth 5 -Compress | Set-Content $ResultFile

@@ -1,0 +1,135 @@
+"""Check `--fix` on generated losing scripts in real PowerShell: `python -m tests.differential.fixes COUNT`.
+
+Every output that differs from its input is checked, even if failsim does not call it corrected. The first faults are
+printed with a minimized script, and make the exit code 1.
+"""
+
+from __future__ import annotations
+
+import argparse
+import difflib
+import sys
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+import failsim
+from failsim.explore.corrected import corrected
+
+from tests.differential.equivalence import lost, violations
+from tests.differential.generator import MAIN, Script
+from tests.differential.hazards import PLOTS, Losing, generate
+from tests.differential.pwsh import Condition, Executed, execute
+from tests.differential.traces import cluster
+
+FILE = MAIN["powershell"]
+OUTCOMES = {True: "corrected", None: "inconclusive", False: "refused"}
+
+
+class Fault(NamedTuple):
+    """A broken rule. `condition` is None for the normal run."""
+
+    rule: str
+    condition: Condition | None
+    evidence: str
+
+
+@dataclass(frozen=True)
+class Fix:
+    """The output of `--fix` for a script. `passed`: failsim's result for that output."""
+
+    script: Losing
+    text: str
+    passed: bool | None
+
+    @classmethod
+    def of(cls, script: Losing) -> Fix:
+        """Correct a script."""
+        text, verdict = corrected(script.text, lambda text: failsim.runbook(FILE, cluster(), text=text))
+        return cls(script, text, verdict.passed)
+
+    @property
+    def conditions(self) -> tuple[Condition | None, ...]:
+        """The runs to compare. An unchanged script needs none, unless failsim says that it passes."""
+        return (None, *self.script.conditions) if self.text != self.script.text or self.passed else ()
+
+
+def check(fixes: Sequence[Fix]) -> list[list[Fault]]:
+    """The faults of each fix, from one `pwsh` process."""
+    runs = [(text, each) for fix in fixes for each in fix.conditions for text in (fix.script.text, fix.text)]
+    scripts = [Script(FILE, {FILE: text}) for text, _ in runs]
+    executed = iter(execute(scripts, [{Condition.KEYS_STAY, each or Condition.KEYS_STAY} for _, each in runs]))
+    return [
+        [
+            Fault(rule, condition, evidence)
+            for condition in fix.conditions
+            for rule, evidence in _compare(fix, condition, next(executed), next(executed))
+        ]
+        for fix in fixes
+    ]
+
+
+def _compare(fix: Fix, condition: Condition | None, original: Executed, fixed: Executed) -> Iterator[tuple[str, str]]:
+    for rule, run in (("generator", original), ("cannot run", fixed)):
+        # An error that ends a script is one of its effects, and is compared with the others.
+        if problems := [each for each in run.problems if not each.startswith("ended by an error")]:
+            yield rule, problems[0]
+            return
+    yield from violations(original.effects, fixed.effects, what_if=condition is Condition.WHAT_IF)
+    if condition is None and not lost(original.effects):
+        yield "generator", f"the script loses nothing: {original.effects}"
+    if condition is None and fix.passed and lost(fixed.effects):
+        yield "still lost", str(lost(fixed.effects))
+
+
+def minimized(fix: Fix, fault: Fault) -> tuple[Fix, Fault]:
+    """The shortest variant with plainer forms that breaks the same rule. It takes two `pwsh` processes."""
+    seed, names = fix.script.seed, fix.script.forms
+
+    def failing(removals: Sequence[Sequence[str]]) -> list[tuple[Sequence[str], Fix, Fault]]:
+        fixes = [Fix.of(generate(seed, without)) for without in removals]
+        faults = (next((each for each in found if each.rule == fault.rule), None) for found in check(fixes))
+        return [row for row in zip(removals, fixes, faults, strict=True) if row[2]]
+
+    alone = [[name] for name in names if generate(seed, [name]).text != fix.script.text]
+    needless = [without[0] for without, _, _ in failing(alone)]
+    found = [row[1:] for row in failing([needless[: end + 1] for end in range(len(needless))])]
+    return min([(fix, fault), *found], key=lambda row: len(row[0].script.text))
+
+
+def explain(fix: Fix, fault: Fault) -> str:
+    """A fault with the script and what `--fix` changed in it."""
+    lines = difflib.unified_diff(fix.script.text.splitlines(), fix.text.splitlines(), n=1_000, lineterm="")
+    title = f"seed {fix.script.seed} ({OUTCOMES[fix.passed]}), {fault.condition or 'normal'} run"
+    return f"{title}: {fault.rule}: {fault.evidence}\n" + ("\n".join(list(lines)[3:]) or fix.text)
+
+
+def main() -> int:
+    """Print the outcomes for each plot, and the faults."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("count", type=int, help="number of scripts")
+    parser.add_argument("--first", type=int, default=0, help="the first seed")
+    parser.add_argument("--show", type=int, default=5, help="number of faults to print (default: 5)")
+    parser.add_argument("--whole", action="store_true", help="do not minimize the scripts, which is faster")
+    given = parser.parse_args()
+    fixes = [Fix.of(generate(seed)) for seed in range(given.first, given.first + given.count)]
+    faulty = [(fix, faults[0]) for fix, faults in zip(fixes, check(fixes), strict=True) if faults]
+
+    print(f"{'loss':10}" + "".join(f"{title:>14}" for title in ("scripts", *OUTCOMES.values(), "faulty")))
+    for plot in (*PLOTS, "all"):
+        results = [fix.passed for fix in fixes if plot in (fix.script.plot, "all")]
+        faults = sum(plot in (fix.script.plot, "all") for fix, _ in faulty)
+        print(f"{plot:10}" + "".join(f"{each:14}" for each in (len(results), *map(results.count, OUTCOMES), faults)))
+    runs = Counter(each or "normal" for fix in fixes for each in fix.conditions)
+    print(f"\n{sum(fix.passed is True for fix in fixes) / len(fixes):.1%} are corrected.")
+    print("Pairs of runs in pwsh:", ", ".join(f"{times} {name}" for name, times in runs.most_common()))
+    for rule, times in Counter(fault.rule for _, fault in faulty).most_common():
+        print(f"{times:6}  {rule}")
+    for fix, fault in sorted(faulty, key=lambda row: len(row[0].script.text))[: given.show]:
+        print(f"\n{explain(*((fix, fault) if given.whole else minimized(fix, fault)))}")
+    return int(bool(faulty))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
