@@ -3,12 +3,13 @@
 Sources:  Microsoft Learn, "chcp", "Console Code Pages" and "Code Page Identifiers".
 Assumed:  the console starts in the OEM code page that usually goes with the ANSI one (850 for 1252; the United States
           uses 437, which has the same common letters). `chcp` lines run in the order in which they are written.
-          A file in UTF-16, or in UTF-8 without a `chcp`, is read as its author meant it.
+          A file in UTF-16, or in UTF-8 without a `chcp`, is read as its author meant it. Only LF ends a line.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from failsim.text import UTF_8, Text, TextError, ansi, bytes_in, is_code_page, read_text
@@ -18,6 +19,7 @@ BATCH_SUFFIXES = (".cmd", ".bat")
 _OEM = {1250: 852, 1251: 866, 1252: 850, 1253: 737, 1254: 857, 1255: 862, 1256: 720, 1257: 775}
 """Other code pages serve as both ANSI and OEM."""
 
+_CR_IN_A_LINE = re.compile(r"\r[^\r\n]")
 _COMMENT = re.compile(r"[\s@]*(?:rem\b|::)", re.IGNORECASE)
 _SHOWN = re.compile(r"[\s@]*(?:echo|title)\b[^&|>]*\Z", re.IGNORECASE)
 _CHCP = re.compile(
@@ -41,9 +43,10 @@ def read_batch(data: bytes, code_page: int, console: int | None = None) -> Batch
     lines = data.removesuffix(b"\x1a").split(b"\n")
     pages = code_pages([line.decode("latin-1") for line in lines], first)
     if data.isascii() or b"\0" in data or data.startswith(b"\xef\xbb\xbf"):
-        found = read_text(data)
+        found = read_text(data, first)
         return Batch(found, first if data.isascii() and found.encoding == "utf-8" else None, "")
-    as_utf8 = console is None and not any(pages) and _is_utf8(data)
+    is_utf8 = data.decode("utf-8", "ignore").encode() == data
+    as_utf8 = is_utf8 and console is None and not any(pages)
     texts, remark = [], ""
     for number, (line, page) in enumerate(zip(lines, pages, strict=True), 1):
         try:
@@ -54,23 +57,31 @@ def read_batch(data: bytes, code_page: int, console: int | None = None) -> Batch
         if remark or line.isascii() or _COMMENT.match(text) or _SHOWN.match(text):
             continue
         word = next((each for each in text.split(" ") if not each.isascii()), text).strip()[:40]
-        if (page or first) != UTF_8 and _is_utf8(data):
+        if (page or first) != UTF_8 and is_utf8:
             how = "analyzed as UTF-8, but cmd.exe would read it" if as_utf8 else "UTF-8, but cmd.exe reads it"
             remark = f"{number}: {word} is {how} in code page {page or first}; put 'chcp 65001' above it"
-        elif page is None:
+        elif page is None and console is None:
             remark = f"{number}: read in OEM code page {first}, as {word}; if that is wrong, put 'chcp NUMBER' above it"
     found = Text("\n".join(texts), "utf-8" if as_utf8 else f"cp{first}")
     return Batch(found, None if as_utf8 else first, remark)
 
 
-def script_text(data: bytes, name: str, code_page: int, console: int | None = None) -> str:
-    """The text of a file that a script calls or reads. Bytes that are not valid in its encoding become U+FFFD."""
-    try:
-        if name.lower().endswith(BATCH_SUFFIXES):
-            return read_batch(data, code_page, console).text.text
-        return read_text(data, code_page).text
-    except TextError:
-        return data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace")
+def console_text(data: bytes, name: str, code_page: int, above: Sequence[str] = ()) -> str:
+    """The text of a file that cmd.exe runs or reads after the lines `above`. Raises TextError."""
+    oem = _OEM.get(code_page, code_page)
+    console = None if data.isascii() else code_pages([*above, ""], oem)[-1]
+    if name.lower().endswith(BATCH_SUFFIXES):
+        return check_endings(read_batch(data, code_page, console).text.text)
+    return read_text(data, console or oem).text
+
+
+def check_endings(text: str) -> str:
+    """Return a batch file's text. Raises TextError for CR line endings, with which cmd.exe sees one long line."""
+    if stray := _CR_IN_A_LINE.search(text):
+        before = text[: stray.start()].split("\n")
+        problem = "the line ends with CR alone, which cmd.exe does not treat as a line ending; save the file with CR LF"
+        raise TextError(len(before), len(before[-1]) + 1, problem)
+    return text
 
 
 def batch_bytes(text: str, console: int) -> bytes:
@@ -92,7 +103,3 @@ def code_pages(lines: list[str], first: int) -> list[int | None]:
             elif is_code_page(int(found[1])):
                 page = int(found[1])
     return pages
-
-
-def _is_utf8(data: bytes) -> bool:
-    return data.decode("utf-8", "ignore").encode() == data

@@ -249,13 +249,14 @@ def test_the_corrected_text_is_printed_alone_and_loses_nothing(
     capsys: pytest.CaptureFixture[str], change: str, tmp_path: Path
 ) -> None:
     status, out, err = called(capsys, change, *ONLINE, "--fix")
-    assert (status, err, sorted(out.splitlines())) == (0, "", sorted(STOPS.splitlines()))
+    assert (status, sorted(out.splitlines())) == (0, sorted(STOPS.splitlines()))
+    assert err.startswith(f"{change}: fix: ")
     fixed = tmp_path / "fixed.ps1"
     fixed.write_text(out, encoding="utf-8")
     assert called(capsys, change, *ONLINE)[0] == 1
     assert called(capsys, str(fixed), *ONLINE, "--check")[0] == 0
     proved, same, err = called(capsys, change, *ONLINE, "--fix", "--check")
-    assert (proved, same, err.startswith("proved: ")) == (0, out, True)
+    assert (proved, same, err.splitlines()[-1].startswith("proved: ")) == (0, out, True)
 
 
 @pytest.mark.parametrize(

@@ -59,7 +59,7 @@ def import_(cluster: str, out: str) -> None:
     if path.suffix not in (".yaml", ".yml"):
         fail(f"{out}: is no name of a scenario; {folder.name}.yaml would be")
     for each in (path, folder):
-        if each.exists():
+        if each.exists() or each.is_symlink():
             fail(f"{each}: is there already; name a new file")
     try:
         found = imported(read_cluster(cluster), folder.name)

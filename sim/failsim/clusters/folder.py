@@ -5,17 +5,24 @@ Without `cluster.json` anything may lie there, so only so many files are looked 
 
 from __future__ import annotations
 
+import os
+import stat
 import zipfile
 from collections.abc import Callable
 from pathlib import Path
 
 from failsim.clusters.model import ClusterError
+from failsim.protection import protect
 
 ABOUT = "cluster.json"
 LARGEST = 1 << 30
 """Bytes of one file."""
 AT_MOST = 20_000
 """Files of a folder without `cluster.json`."""
+EXPANSION, EXPANDS_FREELY = 200, 32 << 20
+"""A zip may expand to 200 times its size, or to 32 MiB if that is more."""
+
+_ENCRYPTED = 1
 
 BRING = "bring the folder that the script of 'failsim collector' writes on a node of the cluster"
 
@@ -32,12 +39,13 @@ def files_of(path: Path) -> Files:
     """The files that were brought. Raises ClusterError where there is none."""
     if not path.exists():
         raise ClusterError(f"{path}: no such file or folder; {BRING}")
+    protect(path)
     if path.name.lower() == ABOUT:
         path = path.parent
     try:
         if path.is_dir():
             found = _in_folder(path)
-        elif zipfile.is_zipfile(path):
+        elif _is_zip(path):
             found = _in_zip(path)
         else:
             return {path.name: _reader(path)}
@@ -56,14 +64,26 @@ def files_of(path: Path) -> Files:
 
 def _in_folder(folder: Path) -> Files:
     found: Files = {}
+    top = folder.resolve()
     for file in sorted(folder.rglob("*")):
-        if file.is_file():
-            found[file.relative_to(folder).as_posix()] = _reader(file)
+        name = file.relative_to(folder).as_posix()
+        if not Path(os.path.realpath(file)).is_relative_to(top):
+            protect(file, found=True)
+            found[name] = _leaves_folder
+        elif file.is_file():
+            protect(file, found=True)
+            found[name] = _reader(file)
     return found
+
+
+def _leaves_folder() -> bytes:
+    raise ValueError("is a link that leads out of the folder, and is not followed; copy its target into the folder")
 
 
 def _reader(file: Path) -> Callable[[], bytes]:
     def read() -> bytes:
+        if file.is_char_device():
+            raise ValueError("is a device")
         if file.stat().st_size > LARGEST:
             raise ValueError(f"is larger than {LARGEST >> 30} GiB")
         return file.read_bytes()
@@ -71,19 +91,57 @@ def _reader(file: Path) -> Callable[[], bytes]:
     return read
 
 
+def _is_zip(path: Path) -> bool:
+    """Whether it is a zip, or what is left of one."""
+    if not path.is_file():
+        return False
+    with path.open("rb") as file:
+        return file.read(4) == b"PK\x03\x04" or path.suffix.lower() == ".zip" or zipfile.is_zipfile(file)
+
+
 def _in_zip(path: Path) -> Files:
+    """Nothing is extracted to disk. Compress-Archive 1.0 separates names with backslashes, also those of folders."""
     try:
         archive = zipfile.ZipFile(path)
-        infos = [info for info in archive.infolist() if not info.is_dir()]
     except (zipfile.BadZipFile, ValueError, NotImplementedError) as error:
-        raise ClusterError(f"{path}: the archive is damaged ({error}); {BRING}") from None
-    return {info.filename.replace("\\", "/"): _extractor(archive, info) for info in infos}
+        raise _damaged(path, str(error)) from None
+    size = sum(info.file_size for info in archive.infolist())
+    if size > max(EXPANDS_FREELY, EXPANSION * path.stat().st_size):
+        raise ClusterError(
+            f"{path}: expands to {size >> 20:,} MiB, more than the limit of {EXPANSION} times its size; "
+            "if you trust it, extract it and name the folder"
+        )
+    entries: dict[str, zipfile.ZipInfo] = {}
+    for info in archive.infolist():
+        name = info.filename.replace("\\", "/")
+        parts = [part for part in name.split("/") if part not in ("", ".")]
+        if name.endswith("/") or not parts or parts[0] == "__MACOSX":
+            continue
+        if ".." in parts:
+            raise ClusterError(f"{path}: the entry '{name}' leads out of the archive; zip the collected folder again")
+        if entries.setdefault("/".join(parts), info).CRC != info.CRC:
+            raise ClusterError(f"{path}: has two different entries named '{name}'; zip the collected folder again")
+    return {name: _extractor(path, archive, info) for name, info in entries.items()}
 
 
-def _extractor(archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> Callable[[], bytes]:
+def _extractor(path: Path, archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> Callable[[], bytes]:
     def read() -> bytes:
+        if stat.S_ISLNK(info.external_attr >> 16):
+            raise ValueError("is a link, and is not followed; put its target into the archive")
         if info.file_size > LARGEST:
             raise ValueError(f"is larger than {LARGEST >> 30} GiB")
-        return archive.read(info)
+        if info.flag_bits & _ENCRYPTED:
+            raise ClusterError(f"{path}: the archive is protected by a password; extract it and name the folder")
+        try:
+            with archive.open(info) as entry:
+                return entry.read(info.file_size + 1)  # without a size, a wrong header would lift the limits
+        except NotImplementedError:
+            raise ClusterError(f"{path}: its compression is not supported; extract it and name the folder") from None
+        except Exception as error:  # each decompressor has errors of its own
+            raise _damaged(path, f"{info.filename}: {error}") from None
 
     return read
+
+
+def _damaged(path: Path, why: str) -> ClusterError:
+    return ClusterError(f"{path}: the archive is damaged or truncated ({why}); copy it again, or bring the folder")

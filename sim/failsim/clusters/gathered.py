@@ -296,6 +296,8 @@ def gathered(path: str, files: Files, unread: list[Unread]) -> tuple[dict[str, A
         try:
             if (database := _take(told, name, read)) is not None:
                 registries[name] = database
+        except ClusterError:
+            raise  # the whole archive is unusable
         except UNREADABLE as error:
             others.append(Unread(name, reason(error)))
     if len(files) == 1 and others:

@@ -6,6 +6,7 @@ Errors: `ClusterError` for what holds no cluster at all. A file that cannot be r
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Iterator
 from functools import cache
 from pathlib import Path
@@ -53,6 +54,12 @@ from msgspec.structs import replace
 
 DATABASES = ("cluster.reg", "cluster.hiv")
 
+_NO_NODE_NAME = re.compile(
+    r'[<>:"/\\|?*\x00-\x1f\ud800-\udfff]|\A\.|\A(?:con|prn|aux|nul|com[1-9]|lpt[1-9])(?:\.|\Z)|\A[^.]{64}|\A.{240}',
+    re.IGNORECASE,
+)
+"""A node's name becomes a file name, so it must be a valid one on Windows."""
+
 
 def read_cluster(path: str | Path) -> Cluster:
     """What was collected in a folder, or a `.zip` of one. Raises ClusterError."""
@@ -69,6 +76,8 @@ def read_cluster(path: str | Path) -> Cluster:
         where = path if about is None else f"{path}/{about}"
         raise ClusterError(f"{where}: names no {'resources' if nodes else 'nodes'}; {BRING}")
     names = [node.name for node in nodes]
+    if wrong := [name for name in names if _NO_NODE_NAME.search(name)]:
+        raise ClusterError(f"{path}: '{wrong[0][:80]}' is not a valid node name; correct it, or collect it again")
     registry = {name: Local() for name in names}
     hives = {name.replace("\\", "/").lower(): words.text(key) for name, key in words.table(given.get("hives")).items()}
     checkpoints = [key for resource in resources for key in resource.checkpoints]
@@ -82,6 +91,8 @@ def read_cluster(path: str | Path) -> Cluster:
             if node not in registry or (about is not None and "/" not in name):
                 raise ValueError("lies in no folder that is called as a node")
             _take(registry[node], name, read(), key)
+        except ClusterError:
+            raise  # the whole archive is unusable
         except UNREADABLE as error:
             unread.append(Unread(name, reason(error)))
     _times_and_gaps(given, registry)
@@ -109,6 +120,8 @@ def _about(name: str, read: Any) -> dict[str, Any]:
     except json.JSONDecodeError as error:
         told = f"{name}:{error.lineno}:{error.colno}: the JSON is damaged or cut off here; collect it again"
         raise ClusterError(told) from None
+    except ClusterError:
+        raise
     except UNREADABLE as error:
         raise ClusterError(f"{name}: cannot be read ({reason(error)}); collect it again") from None
     if not isinstance(given, dict):

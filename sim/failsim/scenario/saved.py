@@ -9,7 +9,7 @@ import re
 from collections import Counter, defaultdict, deque
 from pathlib import PureWindowsPath
 
-from failsim.batch_text import BATCH_SUFFIXES, batch_bytes, read_batch
+from failsim.batch_text import BATCH_SUFFIXES, batch_bytes, check_endings, read_batch
 from failsim.scenario.document import ScenarioError
 from failsim.scenario.formats import binary_problem, text_problem
 from failsim.scenario.mail import MailError, is_encoded_mail, mail_text
@@ -19,7 +19,6 @@ from msgspec import Struct
 _POWERSHELL_END = re.compile(r"(\r\n|\n|\r)")
 """PowerShell ends a line at CR, LF or CR LF (language specification, 2.2.2), so CR CR LF is two line endings."""
 _END = re.compile(r"((?<!\r)\r++\n|\n|\r)")
-_CR_IN_A_LINE = re.compile(r"\r[^\r\n]")
 _BATCH_START = re.compile(rb"\s*@(?:echo\s+off|chcp)\b", re.IGNORECASE)
 
 
@@ -69,6 +68,8 @@ def read_saved(data: bytes | str, file: str, code_page: int = WESTERN) -> Saved:
             remarks += [f"{file}:{assumed}"] if assumed else []
         else:
             found = read_text(data, code_page)
+        if is_batch:
+            check_endings(found.text)
         is_mail = not (is_batch or is_powershell) and is_encoded_mail(found.text, unknown_encoding=found.assumed)
         if is_mail:
             source = data if found.assumed else found.text.encode("utf-8", "surrogatepass")
@@ -80,10 +81,6 @@ def read_saved(data: bytes | str, file: str, code_page: int = WESTERN) -> Saved:
         raise ScenarioError(file, 1, 1, str(error)) from None
     if problem := text_problem(found.text):
         raise ScenarioError(file, 1, 1, problem)
-    if is_batch and (stray := _CR_IN_A_LINE.search(found.text)):
-        before = found.text[: stray.start()].split("\n")
-        problem = "the line ends with CR alone, which cmd.exe does not treat as a line ending; save the file with CR LF"
-        raise ScenarioError(file, len(before), len(before[-1]) + 1, problem)
     parts = (_POWERSHELL_END if is_powershell else _END).split(found.text)
     text, endings = "\n".join(parts[::2]), tuple(parts[1::2])
     return Saved(text, endings, found.encoding, found.marked, console, is_mail, tuple(remarks))

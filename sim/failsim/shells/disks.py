@@ -23,7 +23,7 @@ from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.scenario.command_text import HERE
 from failsim.scenario.words import find
 from failsim.shells.windows import ENVIRONMENT
-from failsim.text import WESTERN
+from failsim.text import WESTERN, TextError, read_text
 from msgspec import Struct
 from msgspec.structs import replace
 
@@ -179,8 +179,16 @@ def text_of(content: Content) -> Written | None:
     if isinstance(content, RunFile):
         return Written(write_reg(content.tree, content.key).decode("utf-16")) if content.text else None
     if isinstance(content, Beside):
-        return Written(decoded(content.data))
+        try:
+            return Written(re.sub(r"\r(?!\n)", "\n", read_text(content.data, content.code_page).text))
+        except TextError as error:
+            return unreadable(error)
     return content
+
+
+def unreadable(error: TextError) -> Written:
+    """The unknown text of a file that cannot be decoded."""
+    return Written("", f"depends on a file that cannot be read (line {error.line}: {error.problem})")
 
 
 def registry_file(content: Content) -> RunFile | RegFile | None:

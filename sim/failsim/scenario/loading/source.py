@@ -9,7 +9,6 @@ import re
 from collections.abc import Iterable, Sequence
 from pathlib import Path, PureWindowsPath
 
-from failsim.batch_text import script_text
 from failsim.cluster import database
 from failsim.cluster.profile import Span, Window
 from failsim.protection import protect
@@ -17,6 +16,7 @@ from failsim.registry import KeyPath, Value, physical, upcase
 from failsim.registry.files import remarks_on
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.scenario.document import Item, ScenarioError, nearest, quoted
+from failsim.scenario.saved import read_saved
 from failsim.scenario.times import parse_time
 from failsim.scenario.words import find
 from failsim.shells.starting import ENDINGS
@@ -159,8 +159,15 @@ class Source:
                 if data is not None:
                     found[name.lower()] = data
                     if PureWindowsPath(name).suffix.lower() in (*ENDINGS, ".psm1"):
-                        texts.append(script_text(data, name, self.code_page))
+                        texts.append(self._names_in(data, name))
         return found
+
+    def _names_in(self, data: bytes, name: str) -> str:
+        """A called script's text, to find file names in. If it cannot be decoded, the run reports that."""
+        try:
+            return read_saved(data, name, self.code_page).text
+        except ScenarioError:
+            return data.decode("utf-8", "replace")
 
     def there(self, item: Item, name: str) -> bytes:
         """The bytes of a file beside the scenario that has to be there."""

@@ -10,17 +10,19 @@ import re
 from pathlib import PureWindowsPath
 from typing import Any, Protocol, Self
 
+from failsim.batch_text import console_text
 from failsim.history.account import Entry, Location, Status
 from failsim.scenario.command import Command, CompareKeys, QueryKey
 from failsim.scenario.side_effects import only_reads
 from failsim.shells.batch import expanding, marks, variables
 from failsim.shells.batch.account import GUESSED, NO_EVIDENCE, Account, Source
 from failsim.shells.batch.parsing import BLANK, For, Node, Plain
-from failsim.shells.disks import MOST_TEXT, Disks, Written, text_of
+from failsim.shells.disks import MOST_TEXT, Beside, Disks, Written, text_of, unreadable
 from failsim.shells.inputs import Inputs
 from failsim.shells.machine import Answer, Ask, End, Enter, Machine, Note, PassOver, Say
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason, stopped
 from failsim.shells.surroundings import Surroundings
+from failsim.text import TextError
 from msgspec import Struct
 from msgspec.structs import replace
 
@@ -621,6 +623,12 @@ class Shell:
         name = marks.plain(name)
         held = self.surroundings.held(name, self.disks, self.node)
         text = text_of(held)
+        if isinstance(held, Beside) and not name.strip('"').lower().endswith(".ps1"):
+            above = [line for task in self.stack if isinstance(task, Text) for line in task.lines[: task.at]]
+            try:
+                text = Written(console_text(held.data, name.strip('"'), held.code_page, above))
+            except TextError as error:
+                text = unreadable(error)
         if text is None:
             return None if held is None else self.unknown(f"depends on {name}, which is no text")
         return self.unknown(text.unknown) if text.unknown else text.text
