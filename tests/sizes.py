@@ -73,6 +73,11 @@ RARE_FORMS = sized(12, 100, 2_000)  # with rare forms as likely as common ones
 IN_PWSH = sized(6, 60, 1_000, few=6)  # run in real PowerShell as well
 MUTATED = sized(4, 8, 100, few=4)  # under each mutation of an interpreter
 
+# quoting/, wine/: random keys, names and data in suggested commands
+QUOTED_IN_PWSH = sized(40, 500, 10_000)
+QUOTED_IN_WINE = sized(2, 40, 1_000)  # at a prompt, and as many in a batch file
+QUOTED_READ_BACK = sized(5, 60, 1_000)  # by each of failsim's readers
+
 # crashes/, live/
 CRASHES_TWICE = sized(0, 2, 100)  # scripts of the store in which a second crash follows the first
 PLANTED = sized(4, 4, 1)  # every so many-th mistake that is planted in the store
