@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import json
 import re
-import sys
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 import click
@@ -18,12 +16,13 @@ from failsim.checkpoint.policy import Policy
 from failsim.cli import options
 from failsim.cli.ending import fail, note, status
 from failsim.cli.exploring import interrupted, search_all
-from failsim.cli.fixing import fix
+from failsim.cli.fixing import fix, fix_options
 from failsim.cli.importing import load_cluster
 from failsim.cli.options import runs_of
 from failsim.cli.output import print_json, write
+from failsim.cli.procedure_input import read_procedure
 from failsim.explore.check import Check
-from failsim.explore.corrected import corrected
+from failsim.explore.corrected import Correction, correction
 from failsim.explore.disturbances import disturbed as disturbances
 from failsim.explore.owners import Owners, other_owners
 from failsim.explore.search import AT_MOST
@@ -33,12 +32,11 @@ from failsim.judge.verdict import Verdict
 from failsim.report.check import show_check, show_disturbed
 from failsim.report.findings import Finding, as_lines, as_sarif, findings, notes, of_schedules
 from failsim.report.page.procedure import procedure_page
-from failsim.report.runbook import show_runbook
+from failsim.report.runbook import recommendation, show_recommendation, show_runbook, without_advice
 from failsim.report.talk import Talk, show_talk, talk_as_json, talk_as_lines, without
 from failsim.report.terminal import console, show_conditions
-from failsim.scenario.document import ScenarioError, read_bytes
+from failsim.scenario.document import ScenarioError
 from failsim.scenario.model import Scenario
-from failsim.scenario.runbook import RUNBOOK_FILE
 from failsim.scenario.scripted import is_script, taken_for_talk
 from failsim.scenario.supplied import InputError
 from failsim.scenario.typed import text_of
@@ -123,7 +121,7 @@ def _variables(_context: click.Context, _option: click.Parameter, given: tuple[s
 @options.profile
 @click.option("--scenario", "out", metavar="FILE", help="Write it there as a scenario, for all the other commands.")
 @click.option("--page", metavar="FILE", help="Write a web page of it there, for whoever approves the change.")
-@click.option("--fix", "fixes", is_flag=True, help="Print the corrected text, tried; with --check, proved.")
+@fix_options
 @click.option("--format", "form", type=click.Choice(["lines", "sarif"]), help="Print findings for editors and CI.")
 @options.as_json
 def runbook(
@@ -147,6 +145,8 @@ def runbook(
     out: str | None,
     page: str | None,
     fixes: bool,
+    fix_out: str | None,
+    diff: bool,
     form: str | None,
     as_json: bool,
 ) -> int:
@@ -168,6 +168,7 @@ def runbook(
         (every and seed is not None, "--check and --seed exclude each other: a seed is one schedule; give one"),
         (bounded and not every, "--at-most, --within and --jobs go with --check; add it, or leave them out"),
         (disturbed and not every, "--disturbed goes with --check; add it, or leave it out"),
+        ((fix_out is not None or diff) and not fixes, "--out and --diff require --fix; add it, or leave them out"),
         (fixes and disturbed, "--disturbed tries a text as it is; leave out --fix"),
         (fixes and any_owner, "--fix does not add an owner guard; leave it out, and --any-owner shows the guard"),
         (fixes and page is not None, "--page has the corrected text in it; leave out --fix"),
@@ -176,8 +177,10 @@ def runbook(
     ):
         if wrong:
             raise click.UsageError(why)
+    if fixes and out is not None:
+        note("failsim: --scenario is ignored with --fix; use --out FILE to save the corrected text")
     under = load_cluster(cluster, profile)
-    file, text = ("<stdin>", sys.stdin.buffer.read()) if file == "-" else (file, None)
+    file, text = read_procedure(file)
     if pace is None and every and not is_script(file):
         pace = PACES
     begun = time.monotonic()  # --within is the time of the whole call
@@ -193,11 +196,11 @@ def runbook(
             checks[id(scenario)] = search_all(scenario, *how, since=begun)
         return checks[id(scenario)]  # it keeps its scenario, so no other gets that id
 
+    single_run = partial(rehearse, pace=None if every else pace)
     with _wrong_input(under):
         if fixes:
             explored = (lambda made: search_all(rehearse(made), *how)) if every else None
-            return fix(file, text, partial(rehearse, pace=None if every else pace), policy, explored)
-        text = read_bytes(Path(file), file, RUNBOOK_FILE) if text is None else text  # once: it may be a pipe
+            return fix(file, text, single_run, policy, explored, code_page=under.code_page, out=fix_out, diff=diff)
         found = rehearse(text)
     for line in found.remarks:
         note(line)
@@ -226,30 +229,35 @@ def runbook(
     for what, other in disturbances(found, policy) if disturbed else ():
         if not any(each is not None and each.interrupted for each in (result, *meanwhile.values())):
             meanwhile[what] = search_all(other, *how, since=begun)
+    given, fixed = text_of(text, file, under.code_page), None
+    shown_to_people = page is not None or (form is None and not as_json)
+    outcome = result or verdict
+    # With conditions on the owner, a correction for one owner would break the procedure for the other.
+    if shown_to_people and not conditions and outcome is not None and outcome.passed is False:
+        with runs_of(under):
+            fixed = correction(given, single_run, policy)
+        fixed = fixed if recommendation(fixed) else None
     if result is not None and page is None:
-        return _tell(file, result, meanwhile, conditions, form, as_json=as_json)
+        return _tell(file, result, meanwhile, conditions, form, fixed, as_json=as_json)
     verdict = verdict or api.run(found, seed=seed, policy=policy)
     verdict.file = file
     talk = without(taken_for_talk(found), verdict.unresolved)
     if page is not None:
-        given = text_of(text, file).replace("\r\n", "\n")
-        better = None
-        if verdict.passed is False and not conditions:  # a correction for one owner would break it for the other
-            with runs_of(under):
-                made, then = corrected(given, rehearse, policy)
-            better = made if then.passed else None
+        better = fixed.text if fixed is not None and fixed.verdict.passed else None
         proved = result is None or all(each.passed for each in (result, *meanwhile.values()))
         rests_on = _rests_on(under, pace, file, result, meanwhile)
-        shown = procedure_page(verdict, given, better, rests_on, talk, proved=proved, conditions=conditions)
+        shown = procedure_page(
+            verdict, given, better, rests_on, talk, proved=proved, conditions=conditions, correction=fixed
+        )
         write(page, shown.encode("utf-8", "surrogatepass"))
     if result is not None:
-        return _tell(file, result, meanwhile, conditions, form, as_json=as_json)
+        return _tell(file, result, meanwhile, conditions, form, fixed, as_json=as_json)
     if form is not None:
         _print_findings(list(findings(verdict)), notes(verdict.assumptions, conditions), file, talk, form)
     elif as_json:
         print_json([{**verdict.to_json(), **talk_as_json(talk), **_conditions_as_json(conditions)}])
     else:
-        show_runbook(verdict, console(), talk, conditions)
+        show_runbook(verdict, console(), talk, conditions, fixed)
     return status([verdict])
 
 
@@ -316,6 +324,7 @@ def _tell(
     meanwhile: dict[str, Check],
     conditions: Sequence[OwnerCondition],
     form: str | None,
+    fixed: Correction | None,
     *,
     as_json: bool,
 ) -> int:
@@ -337,7 +346,13 @@ def _tell(
     else:
         bounds = document["bounds"]
         bounds["windows"] = {each: span for each, span in bounds["windows"].items() if not each.startswith("step/")}
-        show_check(document, lambda token: api.replay(token, scenario), console())  # its title tells the pace
+
+        def replayed(token: str) -> Verdict:
+            verdict = api.replay(token, scenario)
+            return verdict if fixed is None else without_advice(verdict)
+
+        show_check(document, replayed, console())  # its title tells the pace
+        show_recommendation(fixed, console())
         if others:
             show_disturbed(others, console())
         show_talk(talk, console())

@@ -34,6 +34,7 @@ class ResourcePlan(msgspec.Struct, frozen=True, kw_only=True):
     `possible_owners`: the nodes that may host it (fact 70); None: every node.
     `needs`: what its process needs of its registry, and `reads` when it reads it (`failsim.cluster.application`).
     `online`: whether it is when time starts; one that is not stays offline until somebody brings it online.
+    `failed`: it is not online because it is Failed.
     """
 
     name: str
@@ -46,6 +47,7 @@ class ResourcePlan(msgspec.Struct, frozen=True, kw_only=True):
     needs: tuple[Need, ...] = ()
     reads: Reads = Reads.START
     online: bool = True
+    failed: bool = False
 
     @property
     def guid(self) -> str:

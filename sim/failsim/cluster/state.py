@@ -131,6 +131,9 @@ class Resource(msgspec.Struct, frozen=True):
 OFFLINE = Resource(State.OFFLINE, wanted=False, process=False)
 """A resource that nobody has brought online, or that was taken offline by command."""
 
+FAILED = Resource(State.FAILED, process=False)
+"""A resource that is Failed when time starts. It is not restarted until it, or its group, is brought online."""
+
 
 class Group(msgspec.Struct, frozen=True):
     """`moving`: on its way to another node.
@@ -456,7 +459,10 @@ def at_start(plan: ClusterPlan) -> Cluster:
         plan=plan,
         nodes={node: Node(view=view) for node in plan.nodes},
         groups={name: Group(plan.first_owner(name)) for name in plan.groups},
-        resources={name: Resource() if each.online else OFFLINE for name, each in plan.resources.items()},
+        resources={
+            name: Resource() if each.online else FAILED if each.failed else OFFLINE
+            for name, each in plan.resources.items()
+        },
         quorum_owner=plan.nodes[0],
         view=view,
         reserved_by=plan.nodes[0],

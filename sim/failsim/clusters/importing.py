@@ -1,8 +1,9 @@
 """A scenario that begins as a collected cluster stands: its document, and the files beside it.
 
 Left out, and said: types that nobody knows here.
-Offline:  what is not online today is offline when time starts. What is online and depends on it needs it not: it is one
-          of several, any of which will do ('or'), and the dependency is left out.
+Offline:  what is not online today is offline when time starts, or Failed if it is Failed today. What is online and
+          depends on it needs it not: it is one of several, any of which will do ('or'), and the dependency is left
+          out.
 Assumed:  an offline resource's checkpoint holds what stands on its owner: the image itself was not collected.
 Missing:  a checkpoint whose key its host lacks saves nothing, and still has its image, which the next online brings
           back. An offline resource stands for it, so that nothing below the key is called kept.
@@ -58,7 +59,7 @@ OF_GROUPS = ("AutoFailbackType", "FailbackWindowStart", "FailbackWindowEnd", "Fa
 COMMON = frozenset(map(upcase, (*NUMBERS, "Description", "LooksAlivePollInterval", "IsAlivePollInterval")))
 NAMES = frozenset(map(upcase, ("ServiceName", "InstanceName", "Name", "VirtualServerName")))
 """The private properties by which commands find a resource: a mask must not be taken for such a name."""
-ONLINE = "Online"
+ONLINE, FAILED = "Online", "Failed"
 
 
 class Imported(msgspec.Struct, frozen=True):
@@ -77,11 +78,13 @@ def imported(cluster: Cluster, folder: str) -> Imported:
     groups = {group.name: _group(cluster, group, nodes, notes) for group in cluster.groups}
     files = _files(cluster, folder, notes)
     offline = [each.name for each in cluster.resources if each.state != ONLINE and cluster.group(each.group)]
-    if offline:
-        notes.append(
-            f"Offline when time starts, as today: {', '.join(offline)}. Their checkpoints are taken to hold what the "
-            "owner has."
-        )
+    failed = [each.name for each in cluster.resources if each.state == FAILED and each.name in offline]
+    for state, names in (("Offline", [name for name in offline if name not in failed]), (FAILED, failed)):
+        if names:
+            notes.append(
+                f"{state} when time starts, as today: {', '.join(names)}. Their checkpoints are taken to hold what the "
+                "owner has."
+            )
     others = [f"{each.name} ({each.type})" for each in cluster.resources if each.type and each.type not in TYPES]
     if others:
         notes.append(f"Behave as a Generic Service here: {', '.join(others)}.")
@@ -313,7 +316,7 @@ def _resource(
     if parameters := _parameters(resource, properties):
         found["parameters"] = parameters
     if resource.state != ONLINE:
-        found["state"] = "Offline"
+        found["state"] = FAILED if resource.state == FAILED else "Offline"
     needs = [named(each, siblings) for each in resource.depends_on if named(each, siblings) in siblings]
     spared = [each.name for each in members if each.name in needs and each.state != ONLINE == resource.state]
     if needs := [each for each in needs if each not in spared]:

@@ -4,6 +4,8 @@ What the rules advise (`failsim.judge.advice`) is tried first, since it is what 
 help, or somebody else pays for it, the changes of `failsim.explore.blame` that can be typed are; where none of those
 helps, what else would have (another time, a setting) is told in words.
 
+In a scenario, moving the edit before the stop (`failsim.explore.reordering`) is recommended ahead of those commands.
+
 Holds:    every command that is advised has been run in place of the step that it is for, everything else as it was, and
           the writes came through: kept, or superseded by a later write. What fares worse then is said; a service that
           would be down at the end is too high a price for an edit.
@@ -27,11 +29,12 @@ from failsim.explore.blame import (
 )
 from failsim.explore.check import bounds
 from failsim.explore.counterfactual import Came, Case, Change, Repeated, step_of
+from failsim.explore.reordering import edit_before_the_stop
 from failsim.explore.schedules import Work
 from failsim.explore.trial import place as place_of
 from failsim.history.verdict import Fate
 from failsim.judge.advice import GONE, SAMPLES, Advice, Rules
-from failsim.judge.retyped import edit_command, typed
+from failsim.judge.retyped import typed
 from failsim.judge.telling import MANY
 from failsim.judge.tool import Tool
 from failsim.judge.verdict import Verdict, WriteVerdict
@@ -62,13 +65,15 @@ class Adviser:
         self._covered: dict[tuple[int, tuple[str, ...]], Advice] = {}
         self._kinds: dict[object, list[bool]] = {}
         self._rules: dict[int, Rules] = {}
-        self._scripted: dict[object, bool] = {}
+        self._scripted: dict[object, Advice] = {}
 
     def __call__(self, verdict: Verdict, write: int) -> Advice:
         """What should have been done instead of the step that made the write."""
         told = verdict.writes[write]
         step = step_of(verdict, told)
         steps = self._repeat[0].steps
+        if fix := verdict.rules.implicit_deletes.fix(write):
+            return Advice(fix=fix)
         if step < len(steps) and isinstance(steps[step].act, Script):
             return self._in_script(verdict, told, step)
         if told.fate not in GONE:
@@ -81,9 +86,12 @@ class Adviser:
             if len(tried) >= (SAMPLES if all(tried) else TRIED) and all(each.commands for each in rules):
                 advised = rules
             else:
-                advised = _advised(self._case(verdict, lost))
+                case = self._case(verdict, lost)
+                advised = _advised(case)
                 ruled = [each.commands for each in advised] == [each.commands for each in rules]
                 tried.append(ruled and all((each.fate, each.costs) == (Fate.KEPT, ()) for each in advised))
+                fix = _reordered(case)
+                advised = [replace(each, fix=fix) for each in advised]
             self._steps[step] = dict(zip((each.id for each in lost), advised, strict=True))
         return self._steps[step][write]
 
@@ -92,8 +100,8 @@ class Adviser:
         scenario = self._repeated(verdict).scenario
         act = scenario.steps[step].act
         assert isinstance(act, Script)
-        tool = Tool.of(act.text, verdict.begin.profile, batch=act.shell == "cmd")
-        rule = self._rules.setdefault(step, Rules(verdict.reading, tool)).advice(told.id)
+        tool = Tool.of(act.text, verdict.begin.profile, batch=act.shell == "cmd", powershell=act.shell == "powershell")
+        rule = replace(self._rules.setdefault(step, Rules(verdict.reading, tool)).advice(told.id), shell=tool.shell)
         location = told.location
         line = None if location is None or location.file else location.line  # a called file is not rewritten
         place = step, (rule.commands, line)
@@ -108,18 +116,21 @@ class Adviser:
             kept = lines[at : at + 1] if told.fate is Fate.UNPROTECTED else []
             text = "\n".join([*lines[:at], *kept, *(indent + each for each in rule.commands), *lines[at + 1 :]])
             steps = [*scenario.steps[:step], replace(scenario.steps[step], act=replace(act, text=text))]
-            self._scripted[place] = self._keeps(verdict, told, [*steps, *scenario.steps[step + 1 :]])
-        return replace(rule, fate=Fate.KEPT, tried=True) if self._scripted[place] else rule
+            self._scripted[place] = self._tried(verdict, told, rule, [*steps, *scenario.steps[step + 1 :]])
+        return self._scripted[place]
 
-    def _keeps(self, verdict: Verdict, told: WriteVerdict, steps: Sequence[Step]) -> bool:
-        """Whether the write is kept in a run of these steps, in which nothing else is worse."""
+    def _tried(self, verdict: Verdict, told: WriteVerdict, rule: Advice, steps: Sequence[Step]) -> Advice:
+        """The rule's advice, marked as tried if a run of these steps keeps the write and nothing else is worse."""
         run = self._repeated(verdict)
         try:
             trial = run.trial(replace(run.scenario, steps=tuple(steps)))
         except SyntaxProblem:  # a line between `try { ... }` and its `catch { ... }`
-            return False
+            return rule
+        if trial.wipes:
+            return Advice(tried=True)
         alike = [write for write in trial.verdict.writes if place_of(write) == place_of(told)]
-        return bool(alike) and alike[-1].fate is Fate.KEPT and not trial.worse
+        kept = bool(alike) and alike[-1].fate is Fate.KEPT and not trial.worse
+        return replace(rule, fate=Fate.KEPT, tried=True) if kept else rule
 
     def _lost(self, verdict: Verdict) -> dict[int, list[WriteVerdict]]:
         """What is lost or stranded, by its step."""
@@ -163,10 +174,22 @@ def _advised(case: Case) -> list[Advice]:
     other = _best(case)
     if other is not None and (found is None or _rank(other[1]) < _rank(found)):
         lines, came = other
-        return _advice(case, [tuple(map(_line, lines))] * len(ruled), lines, came)
+        return _advice(case, [_shown(case, lines)] * len(ruled), lines, came)
     if found is not None:
         return _advice(case, ruled, together, found)
     return [Advice(tried=True, otherwise=_otherwise(case))] * len(ruled)
+
+
+def _reordered(case: Case) -> str:
+    """The fix that needs no extra command; none for a procedure, whose recommendation is that of `--fix`."""
+    fix = edit_before_the_stop(case) if case.verdict.begin.expect.changes is None else ""
+    return f"{fix} (tested with this timing only)" if fix and _is_open(case) else fix
+
+
+def _is_open(case: Case) -> bool:
+    """Whether the scenario has more schedules than this one."""
+    within = bounds(Work(case.run.open), SCHEDULES)
+    return bool(within["windows"] or within["may"])
 
 
 def _lines(case: Case, rule: Advice) -> tuple[str | Do, ...]:
@@ -174,7 +197,7 @@ def _lines(case: Case, rule: Advice) -> tuple[str | Do, ...]:
     act = case.step.act
     if rule.node is None or not isinstance(act, Do):
         return rule.commands
-    own = {each.text: replace(act, commands=(each,), node=rule.node) for each in act.commands}
+    own = {_tool(case).repeat(each.text): replace(act, commands=(each,), node=rule.node) for each in act.commands}
     return tuple(own.get(line, line) for line in rule.commands)
 
 
@@ -224,7 +247,7 @@ def _edits(case: Case, node: str | None) -> tuple[str | Do, ...]:
     reading, act = case.verdict.reading, case.step.act
     made = [event for _, event in reading.writes.values() if reading.commands[event.command].step - 1 == case.index]
     database = any(reading.in_database(event.key) for event in made)  # `reg` would change one node's copy
-    lines = [None if database else edit_command(event, node or str(event.node)) for event in typed(made)]
+    lines = [None if database else _tool(case).edit(event, node or str(event.node)) for event in typed(made)]
     if None not in lines and (len(lines) <= MANY or isinstance(act, App)):
         return tuple(line for line in lines if line is not None)
     if isinstance(act, App):
@@ -246,8 +269,7 @@ def _advice(case: Case, said: list[tuple[str, ...]], lines: Sequence[str | Do], 
 
 def _extent(case: Case, lines: Sequence[str | Do]) -> str:
     """In which schedules the lines keep the writes; empty where the scenario leaves nothing open, or in all of them."""
-    within = bounds(Work(case.run.open), SCHEDULES)
-    if not within["windows"] and not within["may"]:
+    if not _is_open(case):
         return ""
     verified = case.verified(Change(instead=tuple(lines)), SCHEDULES)
     if verified.breaks is not None:
@@ -255,8 +277,13 @@ def _extent(case: Case, lines: Sequence[str | Do]) -> str:
     return "" if verified.complete else f"it is kept in {verified.schedules} schedules; not checked beyond"
 
 
-def _line(typed_line: str | Do) -> str:
-    return typed_line if isinstance(typed_line, str) else typed_line.commands[0].text
+def _shown(case: Case, lines: Sequence[str | Do]) -> tuple[str, ...]:
+    """The lines as text for one shell."""
+    return tuple(line if isinstance(line, str) else _tool(case).repeat(line.commands[0].text) for line in lines)
+
+
+def _tool(case: Case) -> Tool:
+    return Tool(case.verdict.begin.profile)
 
 
 def _otherwise(case: Case) -> str:
@@ -272,11 +299,12 @@ def _otherwise(case: Case) -> str:
 
 def _covered(case: Case, write: WriteVerdict) -> Advice:
     """For what no checkpoint covers: the command that makes one, typed after the change, or before it."""
-    lines = case.verdict.rules.advice(write.id).commands
+    rule = case.verdict.rules.advice(write.id)
+    lines = rule.commands
     edits = _edits(case, None)
-    ways = (((*edits, *lines), lines), ((*lines, *edits), tuple(map(_line, (*lines, *edits)))))
+    ways = (((*edits, *lines), lines), ((*lines, *edits), _shown(case, (*lines, *edits))))
     for typed_lines, said in ways if lines else ():
         came = _came(case, typed_lines)
         if came is not None and came.fate is Fate.KEPT:
-            return _advice(case, [said], typed_lines, came)[0]
-    return Advice(tried=True)
+            return replace(_advice(case, [said], typed_lines, came)[0], fix=rule.fix)
+    return Advice(tried=True, fix=rule.fix)

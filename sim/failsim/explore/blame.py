@@ -28,8 +28,9 @@ from failsim.explore.counterfactual import Case, Change, Repeated, Verified
 from failsim.explore.trial import baseline
 from failsim.history import events
 from failsim.history.verdict import Fate
-from failsim.judge.advice import GONE
+from failsim.judge.advice import GONE, needs_failed
 from failsim.judge.course import ONLINE
+from failsim.judge.machine_keys import is_machine_wide
 from failsim.judge.telling import clock
 from failsim.judge.tool import Tool
 from failsim.judge.verdict import Verdict
@@ -135,6 +136,8 @@ def _repeated(scenario: Scenario, seed: int | None, policy: Policy | None, until
 
 def _smallest(case: Case, schedules: int) -> Cure | None:
     """The smallest change that holds in every schedule, or else in this run, or else at somebody's cost."""
+    if case.verdict.rules.implicit_deletes.fix(case.lost[0].id):
+        return None  # to keep these writes would make a delete permanent that nobody asked for
     here: list[Cure] = []
     dear: tuple[Change, tuple[str, ...]] | None = None
     for change in islice(changes(case), AT_MOST):
@@ -266,9 +269,10 @@ def _around(case: Case, node: str | None) -> Iterator[tuple[tuple[str, ...], tup
         move = () if reading.host_at(resource, index) == where else (tool.move(group, where),)
         bring = () if reading.state_at(resource, index) == ONLINE else (online,)
         befores = dict.fromkeys(((), bring, move, (*move, *bring), start, (*start, online) if start else ()))
-        for before in befores:
+        for before in () if needs_failed(reading, resource, index) else befores:
             yield from ((before, after) for after in ((), (offline,), (offline, online)))
-        yield from (((), (add,)), ((remove,), (add,)), ((), (remove, add)))
+        if not is_machine_wide(key):
+            yield from (((), (add,)), ((remove,), (add,)), ((), (remove, add)))
 
 
 def commands_later(case: Case) -> Iterator[Change]:
@@ -312,6 +316,8 @@ def sentence(case: Case, change: Change, costs: tuple[str, ...]) -> str:
         said.append(f"after {_quoted(change.before)}")
     if change.after:
         said.append(f"followed by {_quoted(change.after)}")
+    if change.before or change.after:
+        said[-1] += f" {Tool(case.verdict.begin.profile).shell.phrase}"
     if change.engine:
         said.append(f"with an engine that {change.engine[0].replace('_', ' ')}")
     if change.policy is not None:

@@ -24,6 +24,8 @@ from failsim.judge.advice import GONE
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.command_text import Files, Names, parse_command
 from failsim.scenario.model import After, At, Do, Fault, Scenario, Script, Step
+from failsim.scenario.words import MoreError
+from failsim.shells.choosing import shell_for
 from msgspec.structs import replace
 
 OF_STEPS = ("step", "quorum-slow", "for")
@@ -136,7 +138,7 @@ class Case:
         trial = self.run.trial(self.made(change, self.run.scenario), change.policy)
         again = trial.verdict
         fate = self._fate(again, change.steps)
-        if fate is None or self._refused(again, change) or trial.more_unresolved:
+        if fate is None or self._refused(again, change) or trial.more_unresolved or trial.wipes:
             return None
         others = _Others(again, self.index, change.steps)
         down = [f"{name}: {state}" for name, state in trial.down.items()]
@@ -194,7 +196,7 @@ class Case:
         ]
         row[0] = replace(row[0], when=step.when if change.at is None else At(change.at))
         if change.at is not None and self.index + 1 < len(steps):
-            steps[self.index + 1] = self._at_its_time(self.index + 1)
+            steps[self.index + 1] = self.at_its_time(self.index + 1)
         steps[self.index : self.index + 1] = row
         cluster = scenario.cluster
         if change.engine:
@@ -208,7 +210,7 @@ class Case:
         assert isinstance(step.act, Do), f"on {node} is to be typed what nobody types: {step.act!r}"
         return replace(step, act=replace(step.act, node=node))
 
-    def _at_its_time(self, index: int) -> Step:
+    def at_its_time(self, index: int) -> Step:
         """The step at the time at which it was taken, if it was taken in relation to the one before."""
         step = self.run.scenario.steps[index]
         if isinstance(step.when, At):
@@ -223,12 +225,15 @@ class Case:
             found = min(found, self.when + delay)
         return replace(step, when=At(found))
 
-    def _typed(self, typed: str | Do) -> Do:
+    def _typed(self, typed: str | Do) -> Do | Script:
         if isinstance(typed, Do):
             return typed
         cluster, resources = self.run.scenario.cluster, self.verdict.reading.resources
         names = Names(cluster.nodes, tuple(cluster.groups), tuple(resources))
-        return Do((parse_command(typed, names, Files(lambda _: None, lambda _: None)),))
+        try:
+            return Do((parse_command(typed, names, Files(lambda _: None, lambda _: None)),))
+        except MoreError:  # more than a plain command, such as Invoke-Command
+            return Script(shell_for(typed), typed, cluster.nodes[0], typed)
 
 
 class _Others:

@@ -74,9 +74,15 @@ class Trial:
         return frozenset((_failing(self.verdict) - _failing(self.original)) & written)
 
     @property
+    def wipes(self) -> bool:
+        """Whether an implicit delete (`New-Item -Force` on an existing key) has become permanent."""
+        now = self.verdict.rules.implicit_deletes.surviving
+        return bool(now) and not now <= self.original.rules.implicit_deletes.surviving
+
+    @property
     def worse(self) -> bool:
         """Whether it is worse in any of these ways."""
-        return bool(self.down or self.more_unresolved or self.more_refused or self.lost)
+        return bool(self.down or self.more_unresolved or self.more_refused or self.lost or self.wipes)
 
 
 def leaves_more_unresolved(changed: Verdict, before: Verdict) -> bool:

@@ -9,12 +9,15 @@ Of a key that several resources checkpoint, the change is made for one of them, 
 undoes it. What would have come later is read off the history (`failsim.judge.instead`). Where no command would have
 helped, there is none.
 
+Never:    a checkpoint on a machine-wide key (`failsim.judge.machine_keys`), a start of a resource that is Failed, or
+          commands that make an implicit delete permanent (`failsim.judge.implicit_deletes`).
 Not known: a command that was refused would no longer be, and undoes the change (but for the plainest: `_upset`).
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import cached_property
 from typing import Any
 
 import msgspec
@@ -25,16 +28,19 @@ from failsim.history.resource_types import WITHOUT_SETTINGS
 from failsim.history.verdict import Cause, Fate
 from failsim.judge.course import ONLINE, PENDING
 from failsim.judge.doubts import meant, unheard_of
-from failsim.judge.everywhere import is_root_of_service, lacking, service_of
+from failsim.judge.everywhere import SERVICES, is_root_of_service, lacking, service_of
 from failsim.judge.fate import judge
+from failsim.judge.implicit_deletes import ImplicitDeletes
 from failsim.judge.instead import PATIENCE, Instead, postponed, would_stand
 from failsim.judge.judged import Judged
+from failsim.judge.machine_keys import is_machine_wide
 from failsim.judge.of_database import is_local
 from failsim.judge.reading import COMING, Reading
-from failsim.judge.retyped import edit_command, typed
+from failsim.judge.retyped import is_masked, typed
 from failsim.judge.telling import MANY
 from failsim.judge.tool import TOOLS, Tool
-from failsim.registry import KeyPath, Win32, physical
+from failsim.quoting import TargetShell
+from failsim.registry import KeyPath, Win32, as_typed, physical
 
 NO_COMMAND = "No command would have helped."
 NO_COMMAND_KNOWN = "No command would have helped, as far as the rules know: none was tried."
@@ -67,6 +73,9 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
     `costs`: what fares worse then. `otherwise`: where no command helps, the smallest change that does, in words.
     `extent`: in which schedules of an open scenario it holds, in words; empty where in all, or where there is one.
     `then`: how the procedure goes on behind commands that leave a resource offline, in words; empty where none do.
+    `fix`: the least disruptive fix in words, which is shown before the commands; empty if the commands are that fix.
+    `withheld`: a report gives one recommendation for the whole procedure, and none for this write.
+    `shell`: the shell that the commands are written for.
     """
 
     commands: tuple[str, ...] = ()
@@ -77,6 +86,9 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
     extent: str = ""
     then: str = ""
     tried: bool = False
+    fix: str = ""
+    withheld: bool = False
+    shell: TargetShell | None = None
 
     @property
     def caveat(self) -> str:
@@ -93,13 +105,19 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
     def heading(self, fate: Fate | None) -> str:
         """What stands above the commands, for a write of that fate (None: for writes of several)."""
         asked = "To protect it, type" if fate is Fate.UNPROTECTED else "Instead, type"
+        if self.fix:
+            how = "Type" if fate is Fate.UNPROTECTED else "If the order cannot change, type this instead"
+            asked = f"Fix: {self.fix}. {how}"
         where = f" on {self.node}" if self.node is not None else ""
+        where += f" {self.shell.phrase}" if self.shell else ""
         return f"{asked}{where} ({self.caveat}):" if self.caveat else f"{asked}{where}:"
 
     def why_none(self) -> tuple[str, ...]:
         """How the story of a lost write ends where there is no command to type."""
-        if self.commands:
+        if self.commands or self.withheld:
             return ()
+        if self.fix:
+            return (f"Fix: {self.fix}.",)
         if not self.tried:
             return (NO_COMMAND_KNOWN,)
         return (*([f"It would have been kept {self.otherwise}."] if self.otherwise else []), NO_COMMAND)
@@ -114,6 +132,8 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
             "otherwise": self.otherwise or None,
             "extent": self.extent or None,
             "then": self.then or None,
+            "shell": str(self.shell) if self.shell and self.commands else None,
+            **({"fix": self.fix} if self.fix else {}),
         }
 
 
@@ -156,7 +176,7 @@ class _Case(msgspec.Struct, frozen=True):
         """The command that made so many changes that nobody types them one by one; None where there are few."""
         command = self.reading.commands[self.first.command]
         many = len(typed([self.reading.writes[write][1] for write in self.writes])) > MANY
-        return command.text if many and command.by == events.OPERATOR else None
+        return self.tool.repeat(command.text) if many and command.by == events.OPERATOR else None
 
     @property
     def up(self) -> bool:
@@ -190,12 +210,19 @@ class Rules:
         self._known: dict[tuple[Procedure, int, str], Advice] = {}
         self._frames: dict[object, dict[int, Frame | None]] = {}
 
+    @cached_property
+    def implicit_deletes(self) -> ImplicitDeletes:
+        """The keys that the run empties by creating them again."""
+        return ImplicitDeletes(self._reading)
+
     def advice(self, write: int) -> Advice:
         """Commands to type instead of the one that made the write; none where none would have helped."""
         reading = self._reading
         judged, event = judge(reading.ledger, write), reading.writes[write][1]
+        if judged.fate in (*GONE, Fate.UNPROTECTED) and (fix := self.implicit_deletes.fix(write)):
+            return Advice(fix=fix)
         if judged.fate is Fate.UNPROTECTED:
-            return Advice(commands=_spread(reading, event, self._tool))
+            return _spread(reading, event, self._tool)
         if reading.in_database(event.key):
             return Advice(commands=_through_the_cluster(reading, event, judged, self._tool))
         if judged.resource is None or judged.fate not in GONE or judged.cause not in cured(reading):
@@ -236,7 +263,7 @@ class Rules:
 
     def _edits(self, write: int, resource: str, node: str) -> tuple[str, ...]:
         made = typed([self._reading.writes[each][1] for each in _together(self._reading, write, resource)])
-        lines = [edit_command(event, node) for event in made]
+        lines = [self._tool.edit(event, node) for event in made]
         return () if None in lines or len(lines) > MANY else tuple(line for line in lines if line is not None)
 
     def _way(self, procedure: Procedure, write: int, resource: str) -> Advice:
@@ -257,7 +284,7 @@ def _through_the_cluster(reading: Reading, event: events.Write, judged: Judged, 
     plain = event.data.plain()
     for name, resource in reading.resources.items():
         mine = KeyPath(("Cluster", "Resources", resource.guid, "Parameters")) == event.key
-        if mine and name not in reading.deleted and isinstance(plain, int | str) and '"' not in str(plain):
+        if mine and name not in reading.deleted and isinstance(plain, int | str) and not is_masked(event.data):
             return (tool.parameter(name, str(event.value), plain),)
     return ()
 
@@ -293,7 +320,7 @@ def cured(reading: Reading) -> tuple[Cause, ...]:
 
 def _edit(case: _Case) -> tuple[str, ...]:
     """The changes, where the resource is online or brought online for it."""
-    if _upset(case):
+    if _upset(case) or needs_failed(case.reading, case.resource, case.index):
         return ()
     if _no_cluster(case):
         return _start_and_edit(case)
@@ -306,7 +333,7 @@ def _edit(case: _Case) -> tuple[str, ...]:
     if any(_cannot_live(case.reading, resource, case.index) for resource in brought):
         return ()  # it would not come online: what its checkpoint brings back is what it dies of
     # What was offline is taken offline again. Not while the disk fails: it takes the change later, from what is online.
-    stopped = () if case.state == "Failed" or case.ailing else brought[::-1]
+    stopped = () if case.ailing else brought[::-1]
     edits = _commands(
         case,
         Instead(
@@ -358,6 +385,8 @@ def _repair(case: _Case) -> tuple[str, ...]:
     keys = _keys(case)
     if not keys or not case.up or case.ailing or case.state in PENDING or _upset(case):
         return ()
+    if any(map(is_machine_wide, keys)):
+        return _on_each_node(case, keys)
     edits = _commands(
         case,
         Instead(
@@ -366,6 +395,23 @@ def _repair(case: _Case) -> tuple[str, ...]:
     )
     remove, add = ([verb(case.resource, key) for key in keys] for verb in (case.tool.remove, case.tool.add))
     return (*remove, *edits, *add) if edits else ()
+
+
+def _on_each_node(case: _Case, keys: Sequence[KeyPath]) -> tuple[str, ...]:
+    """For a checkpoint on a machine-wide key: remove it for good, and make the changes on each node.
+
+    Of a service's root key, the `Parameters` subkey keeps a checkpoint (fact 48).
+    """
+    begin = case.reading.begin
+    made = typed([case.reading.writes[write][1] for write in case.writes])
+    edits = [case.tool.edit(event, node) for node in begin.nodes for event in made]
+    if None in edits or len(made) > MANY or len(case.sharing) > 1:
+        return ()
+    there = begin.registry[case.host]
+    narrower = (KeyPath((*key.names, "Parameters")) if is_root_of_service(physical(key)) else key for key in keys)
+    kept = [key for key in narrower if not is_machine_wide(key) and there.at(physical(key)) is not None]
+    remove = [case.tool.remove(case.resource, key) for key in keys]
+    return *remove, *filter(None, edits), *(case.tool.add(case.resource, key) for key in kept)
 
 
 def _retire(case: _Case) -> tuple[str, ...]:
@@ -379,14 +425,14 @@ def _retire(case: _Case) -> tuple[str, ...]:
     for event in reading.history[1 : case.index]:
         before.take(event)
     nodes = [node for node in reading.begin.nodes if before.nodes[node].tree.at(gone[0].key) is not None]
-    edits = [edit_command(gone[0], node) for node in nodes]
+    edits = [case.tool.edit(gone[0], node) for node in nodes]
     return () if None in edits else (*(case.tool.remove(case.resource, key) for key in keys), *filter(None, edits))
 
 
 def _commands(case: _Case, instead: Instead) -> tuple[str, ...]:
     """The changes as commands; empty where `reg` has no word for one, or where they would not have stood."""
     made = [case.reading.writes[write][1] for write in instead.writes]
-    edits = [case.again] if case.again else [edit_command(event, instead.node) for event in typed(made)]
+    edits = [case.again] if case.again else [case.tool.edit(event, instead.node) for event in typed(made)]
     if None in edits or not would_stand(case.reading, instead):
         return ()
     return tuple(edit for edit in edits if edit is not None)
@@ -418,6 +464,11 @@ def _to_bring(reading: Reading, resource: str, index: int) -> tuple[str, ...]:
         if reading.state_at(need, index) not in COMING:
             found += _to_bring(reading, need, index)
     return tuple(dict.fromkeys((*found, resource)))
+
+
+def needs_failed(reading: Reading, resource: str, index: int) -> bool:
+    """Whether bringing the resource online would start one that is Failed: itself, or one that it depends on."""
+    return any(reading.state_at(each, index) == "Failed" for each in _to_bring(reading, resource, index))
 
 
 def _keys(case: _Case) -> list[KeyPath]:
@@ -507,21 +558,40 @@ def _upset(case: _Case) -> bool:
     return False
 
 
-def _spread(reading: Reading, event: events.Write, tool: Tool) -> tuple[str, ...]:
+def _spread(reading: Reading, event: events.Write, tool: Tool) -> Advice:
     """An unprotected value: its key becomes a checkpoint, or the same is typed on the nodes that lack it.
 
-    The root key of a service is never to be a checkpoint (facts 48, 49). Of a product that no node has anything of,
-    nobody knows whose it is.
+    Of a product that no node has anything of, nobody knows whose it is.
     """
     begin = reading.begin
     if any(meant(tree, event.key) is not None for tree in begin.registry.values()):
-        return ()  # the key of a slip, which nobody wants to have anywhere
-    nobodys = is_root_of_service(event.key) or event.change is Change.DELETE or unheard_of(begin, event.key) is not None
+        return Advice()  # the key of a slip, which nobody wants to have anywhere
+    local = _belongs_to_the_node(reading, event)
+    nobodys = local or event.change is Change.DELETE or unheard_of(begin, event.key) is not None
     resource = None if nobodys else _nearest(reading, event.key)
     if resource is not None:
-        return (tool.add(resource, event.key),)
-    same = [edit_command(event, node) for node in lacking(reading.ledger, event)]
-    return () if None in same else tuple(line for line in same if line is not None)
+        return Advice(commands=(tool.add(resource, event.key),))
+    same = [tool.edit(event, node) for node in lacking(reading.ledger, event)]
+    fix = f"make this change on each node, because {as_typed(event.key)} is specific to the node" if local else ""
+    return Advice(commands=() if None in same else tuple(line for line in same if line is not None), fix=fix)
+
+
+def _belongs_to_the_node(reading: Reading, event: events.Write) -> bool:
+    """Whether a new checkpoint on the write's key would overwrite a node's own values.
+
+    It would for a machine-wide key, for a service that is not clustered, and where another value differs by node.
+    """
+    key = event.key
+    if is_machine_wide(key) or (SERVICES.covers(key) and service_of(reading.ledger, key) is None):
+        return True
+    seen: dict[tuple[KeyPath, str], object] = {}
+    for tree in (registry.at(key) for registry in reading.begin.registry.values()):
+        for names, below in () if tree is None else tree.walk():
+            for name, value in below.values.items():
+                written = not names and event.value is not None and name.lower() == event.value.lower()
+                if not written and seen.setdefault((KeyPath(names), name.lower()), value) != value:
+                    return True
+    return False
 
 
 def _nearest(reading: Reading, key: KeyPath) -> str | None:

@@ -33,7 +33,8 @@ def show_blame(verdict: Verdict, found: Mapping[str, dict[str, Any] | None], out
         out.print(head, soft_wrap=True)
         command(out, lost.command, indent=2)
         if cure is None:
-            say(out, "No change that was tried would have kept it.", indent=2)
+            fix = verdict.rules.implicit_deletes.fix(lost.id)
+            say(out, f"Fix: {fix}." if fix else "No change that was tried would have kept it.", indent=2)
         else:
             say(out, f"would have been kept {cure['change']}", indent=2)
             say(out, extent(cure["verified"]), indent=2, hang=2, style="dim")

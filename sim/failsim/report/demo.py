@@ -1,7 +1,6 @@
 """`failsim demo`: the story that this program exists for, told in a minute, with the cure tried out.
 
-The scenario is the library's own; the cure is what the verdict advises, typed into the same scenario instead of
-the edit, and run.
+The scenario is the library's own; the fix that the verdict recommends, to edit before the stop, is then run.
 """
 
 from __future__ import annotations
@@ -10,7 +9,7 @@ from collections.abc import Callable, Mapping
 
 from failsim.history.verdict import Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.report.terminal import command, outcome, say, timeline, writes
+from failsim.report.terminal import outcome, say, timeline, writes
 from rich.console import Console
 
 Run = Callable[[str], Verdict]
@@ -47,11 +46,9 @@ def play(
     say(out, "What became of the change:", style="bold")
     lost = next(write for write in verdict.writes if write.fate is Fate.LOST)
     writes([lost], out)
-    say(out, "The same again, with those commands instead of the edit:", style="bold")
-    for line in lost.advice:
-        command(out, line, indent=4)
+    say(out, "The same again with that fix: edit, service offline, service online.", style="bold")
     out.print()
-    cured = run(with_cure(text, lost))
+    cured = run(with_edit_first(text, lost))
     timeline(cured, out)
     out.print()
     writes([write for write in cured.writes if write.label == lost.label], out)
@@ -67,14 +64,25 @@ def play(
     return verdict.passed is True and kept
 
 
-def with_cure(text: str, lost: WriteVerdict) -> str:
-    """The scenario's text with the advised commands in place of the step that made the lost write."""
+def with_edit_first(text: str, lost: WriteVerdict) -> str:
+    """The scenario's text with the lost write's step and the step before it swapped. Their times stay in place."""
+    lines, first, last = _step(text, lost)
+    stop = max(number for number in range(first) if lines[number].lstrip().startswith("- "))
+    swapped = [lines[stop], *lines[first + 1 : last], lines[first], *lines[stop + 1 : first]]
+    return "\n".join([*lines[:stop], *swapped, *lines[last:]]) + "\n"
+
+
+def _step(text: str, lost: WriteVerdict) -> tuple[list[str], int, int]:
+    """The scenario's lines without its expectations, and the range of the step that made the lost write."""
     lines = text.split("expect:", maxsplit=1)[0].splitlines()
     step = next(number for number, line in enumerate(lines) if f"as: {lost.label}" in line)
-    first = max(number for number in range(step + 1) if lines[number].lstrip().startswith("- "))
-    last = next(
-        (number for number in range(step + 1, len(lines)) if lines[number].lstrip().startswith("- ")), len(lines)
-    )
+    starts = [number for number, line in enumerate(lines) if line.lstrip().startswith("- ")]
+    return lines, max(at for at in starts if at <= step), next((at for at in starts if at > step), len(lines))
+
+
+def with_cure(text: str, lost: WriteVerdict) -> str:
+    """The scenario's text with the advised commands in place of the step that made the lost write."""
+    lines, first, last = _step(text, lost)
     dash = lines[first].index("-") * " "
     when = next((line.split("#")[0].split("at:")[1].strip() for line in lines[first:last] if "at:" in line), None)
     cure = []
@@ -83,6 +91,6 @@ def with_cure(text: str, lost: WriteVerdict) -> str:
         cure.append(f"{dash}- do: '{quoted}'")
         if number == 0 and when is not None:
             cure.append(f"{dash}  at: {when}")
-        if line.startswith(("reg add", "reg delete")):
+        if line.startswith(("reg add", "reg delete", "& reg ", "Invoke-Command")):
             cure.append(f"{dash}  as: {lost.label}")
     return "\n".join([*lines[:first], *cure, *lines[last:]]) + "\n"

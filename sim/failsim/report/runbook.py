@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from failsim.judge.advice import GONE
+from failsim.explore.corrected import Correction
+from failsim.judge.advice import Advice
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.verdict import Verdict
 from failsim.report import account
@@ -13,18 +14,47 @@ from failsim.report.terminal import say, show_conditions, show_notes, signs, tel
 from rich.console import Console
 
 
+def recommendation(correction: Correction) -> str:
+    """What `--fix` does to the procedure, or why it cannot fix it; empty if it finds nothing to fix."""
+    if correction.refusal:
+        return f"No safe fix: {correction.refusal}."
+    return f"Fix: {'; '.join(correction.summary)}." if correction.summary else ""
+
+
+def without_advice(verdict: Verdict) -> Verdict:
+    """The verdict without commands for single writes, which would compete with the recommendation."""
+    withheld = Advice(withheld=True)
+    return Verdict(
+        verdict.history, lambda: verdict.replay, verdict.file, verdict.diverged, lambda *_: withheld, verdict.monitor
+    )
+
+
+def show_recommendation(correction: Correction | None, out: Console) -> None:
+    """The one recommendation for a procedure, if there is one."""
+    if correction is not None:
+        how = "" if correction.refusal else " Run with --fix to print the corrected procedure."
+        say(out, recommendation(correction) + how, style="bold", hang=2)
+
+
 def show_runbook(
-    verdict: Verdict, out: Console, talk: Talk = NO_TALK, conditions: Iterable[OwnerCondition] = ()
+    verdict: Verdict,
+    out: Console,
+    talk: Talk = NO_TALK,
+    conditions: Iterable[OwnerCondition] = (),
+    correction: Correction | None = None,
 ) -> None:
-    """The run of a runbook, each write labelled with its line. `conditions`: the owners on which a pass depends."""
+    """The run of a runbook, each write labelled with its line.
+
+    `conditions`: the owners on which a pass depends. `correction`: what `--fix` does; it replaces each write's advice.
+    """
+    verdict = verdict if correction is None else without_advice(verdict)
     tell(verdict, out)
     show_talk(talk, out)
     show_notes(verdict.not_reached, verdict.assumptions, out)
     sign = signs(out)
     for line in dict.fromkeys(failures(verdict)):
         say(out, f"{sign['bad']} {line}", style="bold red", hang=2)
-    if any(write.fate in GONE for write in verdict.writes) and not conditions:
-        say(out, "With --fix your text is printed so that nothing is lost, if there is a way.", style="dim", hang=2)
+    show_recommendation(correction, out)
     for label, location, said in account.warnings(verdict):
         say(out, said if label is None else f"{account.source(label, location)}: {said}", style="yellow", hang=2)
     for line in verdict.undecided:

@@ -238,6 +238,8 @@ def _write(write: WriteVerdict, name: str, out: Console) -> None:
         say(out, write.advised.heading(write.fate), indent=4, style="bold")
         for line in write.advice:
             command(out, line)
+    elif write.fate not in (Fate.LOST, Fate.STRANDED) and write.advised.fix:  # the story of those ends with it
+        say(out, f"Fix: {write.advised.fix}.", indent=4, style="bold")
     out.print()
 
 

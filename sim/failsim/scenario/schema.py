@@ -110,8 +110,9 @@ RESOURCE = _object(
     {
         "type": _words(ResourceType, "its resource type; Generic Service stands for one that is not listed"),
         "state": _words(
-            (State.ONLINE, State.OFFLINE),
-            "when time starts, Online by default; Offline: until somebody brings it online, wherever its group goes",
+            (State.ONLINE, State.OFFLINE, State.FAILED),
+            "when time starts, Online by default; Offline: until somebody brings it online, wherever its group goes; "
+            "Failed: until it or its group is brought online, or the group moves",
         ),
         "checkpoints": _list(WORD, description="keys relative to HKEY_LOCAL_MACHINE"),
         "depends_on": _list(WORD, description="resources of the same group"),

@@ -118,6 +118,7 @@ def _resource(
         needs=_needs(source, item.get("needs")),
         reads=Reads.START if reads is None else Reads(reads.value),
         online=stated is None or stated.value == State.ONLINE,
+        failed=stated is not None and stated.value == State.FAILED,
     )
 
 
