@@ -63,6 +63,8 @@ class _Seen:
                 return [kind, [piece for each in inner for piece in (each[1] if each[0] == kind else [each])]]
             case "assign":
                 return ["=", line, f"{_ASSIGNED[parts[1]]}equals", self(parts[0]), self(parts[2])]
+            case "binary" | "logic" | "chain" if len(parts) > 3:  # PowerShell's tree has one node for each operator
+                return self((kind, node[1], parts[-2], node[:-2], parts[-1]))
             case "unary" | "binary" | "logic":
                 name = _PLAIN.sub("", _OPERATORS.get(parts[0], parts[0]))
                 return ["binary" if kind == "logic" else kind, name, *map(self, parts[1:])]

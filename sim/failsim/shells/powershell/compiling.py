@@ -14,6 +14,7 @@ from itertools import takewhile
 from typing import Any
 
 from failsim.history.account import Location
+from failsim.shells.powershell.expressions import links
 from failsim.shells.powershell.inventory import BODY, COMMAND, METHOD, STATEMENT, Inventory, plain_name
 from failsim.shells.powershell.scanning import Node
 from failsim.shells.powershell.values import Int64, Kind, UInt64, sized
@@ -347,12 +348,13 @@ class Part:
                     given.append((kind, what[0]))
         self.step(at, "command", operator, tuple(given), self.compiler.text[at:end].strip())
 
-    def _chain(self, at: int, operator: str, left: Node, right: Node) -> None:
-        over = self.later()
-        self.statement(left)
-        self.step(at, "unless well" if operator == "&&" else "if well", over, self.doubt(right))
-        self.statement(right)
-        self.here(over)
+    def _chain(self, at: int, *parts: Any) -> None:
+        self.statement(parts[1])
+        for operator, right in links(parts):
+            over = self.later()
+            self.step(at, "unless well" if operator == "&&" else "if well", over, self.doubt(right))
+            self.statement(right)
+            self.here(over)
 
     def _assign(self, at: int, target: Node, operator: str, what: Node) -> None:
         self._assigned(at, target, operator, what)
@@ -425,12 +427,13 @@ class Part:
 
     def _if(self, at: int, ways: list[tuple[Node, list[Node]]], other: list[Node] | None) -> None:
         end = self.later()
-        for number, (condition, body) in enumerate(ways):
+        later = (*(each for condition, body in ways for each in (condition, *body)), *(other or []))
+        for condition, body in ways:
             over = self.later()
             self._result(condition)
             # One that is not known leaves open which of these runs.
-            later = [each for way in ways[number + 1 :] for each in (way[0], *way[1])]
-            doubt = Doubt(self.compiler, (*body, *later, *(other or [])), len(body))
+            doubt = Doubt(self.compiler, later[1:], len(body))
+            later = later[1 + len(body) :]
             self.step(condition[1], "unless", over, end, doubt)
             self.statements(body)
             self.step(at, "jump", end, f"the condition on {self.compiler.location(condition[1])} is true")
@@ -611,10 +614,13 @@ class Part:
                 self.step(at, "unary", parts[0])
             case "binary":
                 self.value(parts[1])
-                self.value(parts[2])
-                self.step(at, "binary", parts[0])
+                for operator, right in links(parts):
+                    self.value(right)
+                    self.step(at, "binary", operator)
             case "logic":
-                self._logic(at, *parts)
+                self.value(parts[1])
+                for operator, right in links(parts):
+                    self._logic(at, operator, right)
             case "cast":
                 self._cast(at, *parts)
             case "change":
@@ -666,8 +672,7 @@ class Part:
         end = self.compiler.text.find("\n", node[1])
         return self.compiler.text[first[1] : end if end >= 0 else None].strip()
 
-    def _logic(self, at: int, operator: str, left: Node, right: Node) -> None:
-        self.value(left)
+    def _logic(self, at: int, operator: str, right: Node) -> None:
         if operator == "xor":
             self.value(right)
             self.step(at, "binary", "xor")

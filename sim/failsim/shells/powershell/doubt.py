@@ -32,6 +32,9 @@ _TO_THE_SHELL = frozenset(
 _LOCATION = "global:*location"
 """Stands for the current location among the variables that statements set."""
 
+_DEEPEST = 60
+"""A survey enters no function from deeper than this, counted in calls, blocks and operands."""
+
 _SILENT = (*QUIET, "Write-Host", "Write-Error", "Start-Sleep", "Set-Location", "Set-Variable", "Set-ItemProperty")
 
 
@@ -55,7 +58,7 @@ class Survey:
         self.sets: set[str] = set()
         self.parameters = {"_", "psitem", "args", "input"} if seen else set()
         self.hands = False
-        self._loops = 0
+        self._loops = self._depth = 0
         self._surveyed: dict[int, tuple[set[str], Survey]] = {}
 
     def of(self, doubt: Doubt) -> Survey:
@@ -63,6 +66,11 @@ class Survey:
         for node in doubt.nodes:
             self._walk(node, hands=True)
         return self
+
+    def _inner(self, seen: frozenset[int]) -> Survey:
+        inner = Survey(self.shell, self.scope, seen)
+        inner._depth = self._depth + 1
+        return inner
 
     def _place(self, node: Node) -> tuple[int, str]:
         """The line of a node, and how it is written there."""
@@ -72,8 +80,10 @@ class Survey:
         self.changes.setdefault(self._place(node), self.source.location(node[1]))
 
     def _each(self, nodes: Iterable[Any] | None, *, hands: bool) -> None:
+        self._depth += 1
         for node in nodes or ():
             self._walk(node, hands=hands)
+        self._depth -= 1
 
     def _walk(self, node: Any, *, hands: bool = False) -> None:
         if not isinstance(node, tuple) or len(node) < 2 or not isinstance(node[0], str) or not isinstance(node[1], int):
@@ -84,7 +94,7 @@ class Survey:
         match kind:
             case "function":
                 body = parts[1][4], *parts[1][3].values()
-                if any(Survey(self.shell, self.scope).of(Doubt(self.source, nodes)).changes for nodes in body):
+                if any(self._inner(self.seen).of(Doubt(self.source, nodes)).changes for nodes in body):
                     self._change(node)
             case "nothing" | "const" | "number":
                 self.hands = self.hands or (hands and kind in ("const", "number"))
@@ -174,7 +184,10 @@ class Survey:
         parts = [part for _, _, *what in given for part in what if isinstance(part, tuple)]
         called = changes.value_of(name, self._variable)
         own = None if type(called) is Unknown else self.scope.function(text_of(called).lower())
-        if own is not None:
+        if own is not None and self._depth > _DEEPEST:  # not analyzed, so it may change anything
+            self._change(node)
+            self.hands = self.hands or hands
+        elif own is not None:
             self._function(own, hands=hands)
         elif name[0] == "block":
             self._walk(name, hands=hands)
@@ -204,7 +217,7 @@ class Survey:
         before, inner = self._surveyed.get(code.number, (set(), None))
         if inner is None or not open_names <= before:
             open_names |= before
-            inner = Survey(self.shell, self.scope, self.seen | {code.number})
+            inner = self._inner(self.seen | {code.number})
             inner.parameters |= open_names
             inner._surveyed = self._surveyed
             self._surveyed[code.number] = open_names, inner.of(code.whole)

@@ -7,7 +7,7 @@ Errors:   `SyntaxProblem`, with the offset.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from failsim.shells.powershell.scanning import (
@@ -27,6 +27,7 @@ from failsim.shells.powershell.scanning import (
     VARIABLE,
     Node,
     Scanner,
+    parts_of,
 )
 
 CHANGEABLE = ("var", "member", "index", "call")
@@ -50,35 +51,45 @@ class Expressions(Scanner):
             self.is_newer("'??'")
             self.at += 2
             self.breaks()
-            return "coalesce", begin, value, self.expression(one=one)
+            return "coalesce", begin, value, self._nested(one)
         if self.sees("?") and not self.sees("??"):
             self.is_newer("'? :'")
             self.at += 1
             self.breaks()
-            yes = self.expression(one=one)
+            yes = self._nested(one)
             self.breaks()
             self.needs(":", "'CONDITION ? YES : NO'")
             self.breaks()
-            return "ternary", begin, value, yes, self.expression(one=one)
+            return "ternary", begin, value, yes, self._nested(one)
         self.at = back
         return value
 
+    def _nested(self, one: bool) -> Node:
+        self.deeper()
+        found = self.expression(one=one)
+        self.depth -= 1
+        return found
+
     def binary(self, level: int, *, one: bool = False) -> Node:
-        """Operators of this level and those that bind tighter; `one`: a comma ends it."""
-        if level == len(_LEVELS):
-            return self.unary() if one else self.literal_list()
+        """Operators of this level and those that bind tighter; `one`: a comma ends it.
+
+        Operators of one level make one flat node, however many there are (see `chained`).
+        """
         begin = self.at
-        left = self.binary(level + 1, one=one)
-        while True:
-            back = self.at
-            self.blank()
-            operator = self._operator(level)
-            if operator is None:
-                self.at = back
-                return left
-            self.breaks()
-            kind = "logic" if level == 0 else "binary"
-            left = kind, begin, operator, left, self.binary(level + 1, one=one)
+        left = self.unary() if one else self.literal_list()
+        for current in reversed(range(level, len(_LEVELS))):
+            rest: list[Any] = []
+            while True:
+                back = self.at
+                self.blank()
+                operator = self._operator(current)
+                if operator is None:
+                    self.at = back
+                    break
+                self.breaks()
+                rest += operator, self.binary(current + 1, one=one)
+            left = chained("logic" if current == 0 else "binary", begin, left, rest)
+        return left
 
     def _operator(self, level: int) -> str | None:
         names = _LEVELS[level]
@@ -181,7 +192,10 @@ class Expressions(Scanner):
                 if has_calls(value):  # it must be evaluated only once
                     continue
                 is_null = "binary", begin, "eq", ("var", begin, "null"), value
-                return "ternary", begin, is_null, ("var", begin, "null"), self.postfix(value)
+                self.deeper()
+                value = self.postfix(value)
+                self.depth -= 1
+                return "ternary", begin, is_null, ("var", begin, "null"), value
             if self.sees("::") or (self.sees(".") and not self.sees("..")):
                 static = self.sees("::")
                 self.at += 2 if static else 1
@@ -262,13 +276,11 @@ class Expressions(Scanner):
             return self._variable(variable, begin)
         if char == "(":
             self.at += 1
-            self.deeper()
             self.breaks()
             inner = self.statement()
             self.breaks()
             if not self.takes(")"):
                 raise self.problem("this parenthesis is never closed with ')'", begin)
-            self.depth -= 1
             return "paren", begin, inner
         if self.takes("@("):
             return "many", begin, self._until_closed(begin)
@@ -347,11 +359,19 @@ class Expressions(Scanner):
         raise NotImplementedError
 
 
+def chained(kind: str, begin: int, first: Node, rest: list[Any]) -> Node:
+    """The node for `a + b - c` is `(kind, begin, "+", a, b, "-", c)`. `rest`: operators and operands in turn."""
+    return (kind, begin, rest[0], first, *rest[1:]) if rest else first
+
+
+def links(parts: Sequence[Any]) -> Iterator[tuple[str, Node]]:
+    """Each operator in the parts of such a node, with its right operand."""
+    return zip((parts[0], *parts[3::2]), parts[2::2], strict=True)
+
+
 def has_calls(node: Any) -> bool:
     """Whether a part of the tree contains a command or a method call."""
-    if isinstance(node, dict):
-        return any(map(has_calls, node.values()))
-    return isinstance(node, tuple | list) and (node[:1] in (("command",), ("call",)) or any(map(has_calls, node)))
+    return any(part[:1] in (("command",), ("call",)) for part, _ in parts_of(node))
 
 
 def as_target(value: Node) -> Node:

@@ -14,7 +14,8 @@ import re
 from typing import Any
 
 from failsim.shells.powershell.declarations import Declarations, short_names
-from failsim.shells.powershell.expressions import as_target, has_calls
+from failsim.shells.powershell.expressions import as_target, chained, has_calls
+from failsim.shells.powershell.inventory import is_node
 from failsim.shells.powershell.scanning import (
     ASSIGNS,
     DASH,
@@ -22,6 +23,7 @@ from failsim.shells.powershell.scanning import (
     END_OF_NUMBER,
     END_OF_WORD,
     GOES_ON,
+    HIGHEST,
     LABEL,
     NUMBER,
     OPERATOR,
@@ -30,10 +32,12 @@ from failsim.shells.powershell.scanning import (
     REQUIRES,
     SEPARATORS,
     SINGLE,
+    TOO_DEEP,
     UNARY,
     VARIABLE,
     Node,
     joined,
+    parts_of,
     unsupported,
 )
 from failsim.shells.powershell.values import Unknown
@@ -55,7 +59,13 @@ class Reader(Declarations):
 
     def whole(self) -> Node:
         """All of the text. Raises SyntaxProblem."""
-        script = self.script(0)
+        try:
+            script = self.script(0)
+        except RecursionError:  # only if the caller has already used much of Python's stack
+            raise self.problem(TOO_DEEP) from None
+        for part, depth in parts_of(script):
+            if depth > HIGHEST and is_node(part):
+                raise self.problem(TOO_DEEP, part[1])
         self.breaks()
         if self.at < len(self.text):
             raise self.problem(f"{self.text[self.at]!r} closes nothing")
@@ -385,24 +395,26 @@ class Reader(Declarations):
     def chain(self) -> Node:
         """Pipelines between `&&` and `||`."""
         begin = self.at
-        left = self.pipeline()
+        first, rest = self.pipeline(), list[Any]()
         while True:
             back = self.at
             self.blank()
             operator = next((each for each in ("&&", "||") if self.sees(each)), None)
             if operator is None:
                 self.at = back
-                return left
+                return chained("chain", begin, first, rest)
             self.is_newer(f"'{operator}'")
             self.at += 2
             self.breaks()
-            left = "chain", begin, operator, left, self.pipeline()
+            rest += operator, self.pipeline()
 
     def pipeline(self) -> Node:
         around, self.to_file = self.to_file, None
+        self.deeper()
         try:
             return self._pipeline()
         finally:
+            self.depth -= 1
             self.to_file = around
 
     def _pipeline(self) -> Node:
@@ -546,7 +558,7 @@ class Reader(Declarations):
         char = self.text[self.at : self.at + 1]
         if char in ("(", "{") or self.text[self.at : self.at + 2] in ("$(", "@(", "@{"):
             return self.postfix(self.primary(), in_command=True)
-        if (char and char in SINGLE + DOUBLE) or re.match(rf"@[{SINGLE}{DOUBLE}]", self.text[self.at :]):
+        if (char and char in SINGLE + DOUBLE) or re.match(rf"@[{SINGLE}{DOUBLE}]", self.text[self.at : self.at + 2]):
             return self.postfix(self.string(), in_command=True)
         if char == "$":
             variable = VARIABLE.match(self.text, self.at)

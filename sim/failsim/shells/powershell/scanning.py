@@ -55,9 +55,13 @@ UNITS = {"kb": 2**10, "mb": 2**20, "gb": 2**30, "tb": 2**40, "pb": 2**50}
 HERE = re.compile(rf"@([{SINGLE}{DOUBLE}])[ \t]*(\r?\n)")
 CLOSES = re.compile(rf"\r?\n[{SINGLE}]@"), re.compile(rf"\r?\n[{DOUBLE}]@")
 """How texts of several lines end: one as it is written, and one with variables."""
+_VERBATIM = re.compile(f"((?:[^{SINGLE}]+|[{SINGLE}]{{2}})*+)[{SINGLE}]")
 NEVER_CLOSED = "this text is never closed; its quote and '@' stand at the beginning of a line"
 DEEPEST = 80
-"""So deep may brackets and blocks stand in each other."""
+"""The limit for the nesting of blocks, pipelines and operands. A pair of brackets usually counts twice."""
+HIGHEST = 200
+"""The limit for the height of a syntax tree, in nested tuples and lists. Whatever walks a tree may then recurse."""
+TOO_DEEP = "this statement is nested too deeply to analyze; split it into several statements"
 
 
 _ENUM = re.compile(r"(?:^|[];}])[ \t]*enum\s+(\w+)\s*(?::\s*\w+\s*)?\{([^{}]*)(?=\})", re.IGNORECASE | re.MULTILINE)
@@ -126,7 +130,7 @@ class Scanner:
     def deeper(self) -> None:
         self.depth += 1
         if self.depth > DEEPEST:
-            raise self.problem(f"brackets stand more than {DEEPEST} deep in each other")
+            raise self.problem(TOO_DEEP)
 
     def type_name(self) -> str:
         """`[string]`, `[System.Collections.Generic.List[string]]`, without the brackets around."""
@@ -165,18 +169,11 @@ class Scanner:
             raise self.problem("'@' begins '@( )', '@{ }' or a text of several lines; here is none of them")
         self.at += 1
         if char in SINGLE:
-            text = ""
-            while self.at < len(self.text):
-                if self.text[self.at] in SINGLE:
-                    if self.text[self.at + 1 : self.at + 2] and self.text[self.at + 1] in SINGLE:
-                        text += self.text[self.at]
-                        self.at += 2
-                        continue
-                    self.at += 1
-                    return "const", begin, text
-                text += self.text[self.at]
-                self.at += 1
-            raise self.problem("this quote (') is never closed", begin)
+            found = _VERBATIM.match(self.text, self.at)
+            if found is None:
+                raise self.problem("this quote (') is never closed", begin)
+            self.at = found.end()
+            return "const", begin, re.sub(f"([{SINGLE}])[{SINGLE}]", r"\1", found[1])
         return joined(begin, self._expandable(begin))
 
     def _lines(self, begin: int, here: re.Match[str]) -> Node:
@@ -234,6 +231,17 @@ class Scanner:
     def primary(self) -> Node:
         """A value, which `$( )` and variables within a text need: see `expressions`."""
         raise NotImplementedError
+
+
+def parts_of(tree: Any) -> Iterator[tuple[Sequence[Any], int]]:
+    """All tuples and lists in a syntax tree, each with its depth. This does not recurse."""
+    waiting = [(tree, 0)]
+    while waiting:
+        part, depth = waiting.pop()
+        part = tuple(part.values()) if isinstance(part, dict) else part
+        if isinstance(part, tuple | list):
+            yield part, depth
+            waiting += ((each, depth + 1) for each in part if isinstance(each, tuple | list | dict))
 
 
 def unsupported(begin: int, what: str, statements: list[Node]) -> Node:
