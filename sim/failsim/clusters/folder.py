@@ -69,7 +69,7 @@ def _in_folder(folder: Path) -> Files:
         name = file.relative_to(folder).as_posix()
         if not Path(os.path.realpath(file)).is_relative_to(top):
             protect(file, found=True)
-            found[name] = _leaves_folder
+            found[name + "/" * file.is_dir()] = _leaves_folder
         elif file.is_file():
             protect(file, found=True)
             found[name] = _reader(file)
