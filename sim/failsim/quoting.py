@@ -67,8 +67,8 @@ def reaches_program(text: str) -> bool:
 VARIABLE = re.compile(r"%([^%]*?)(\w+)(?=[^%]*%|[\w()]*:)")
 """The start of what a prompt may expand, to the end of the first word. `%NAME:` can end in a later argument."""
 
-_BEFORE_QUOTE = re.compile(r'(\\+)(?="|\Z)')
-_SPECIAL_IN_CMD = re.compile(r"[&|<>^()%]")
+_BEFORE_QUOTE = re.compile(r'(\\+)(?=["\0]|\Z)')
+_SPECIAL_IN_CMD = re.compile(r"[&|<>^()]")
 
 
 def quote_cmd(text: str, *, batch: bool = False) -> str:
@@ -79,8 +79,8 @@ def quote_cmd(text: str, *, batch: bool = False) -> str:
     """
     if not text.isprintable():
         raise ValueError(f"cmd.exe cannot pass {text!r} to a program")
-    if text.count('"') % 2 == 0 and not _SPECIAL_IN_CMD.search(text):
-        return '"' + _BEFORE_QUOTE.sub(r"\1\1", text).replace('"', '\\"') + '"'
-    # cmd.exe does not know `\"`, and would end the quoted part there. So each quote goes between two quoted parts.
-    parts = (part.replace("%", "%%") if batch else VARIABLE.sub(r'%\1"\2"', part) for part in text.split('"'))
-    return '\\^"'.join('"' + _BEFORE_QUOTE.sub(r"\1\1", part) + '"' if part else "" for part in parts)
+    marked = text.replace("%", "%%") if batch else VARIABLE.sub("%\\1\0\\2\0", text)  # \0: a quote that only groups
+    parts = _BEFORE_QUOTE.sub(r"\1\1", marked).replace('"', '\\"').replace("\0", '"').split('"')
+    # cmd.exe does not know `\"`, so to it every second part is outside quotes.
+    parts[1::2] = [_SPECIAL_IN_CMD.sub(r"^\g<0>", part) for part in parts[1::2]]
+    return '"' + '"'.join(parts) + ('"' if len(parts) % 2 else '^"')

@@ -28,7 +28,7 @@ from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Value, as_type
 from failsim.registry.placeholders import MASKED as MASKED  # noqa: PLC0414 - released under this name
 from msgspec.structs import replace
 
-ONLINE, OFFLINE, WAITING = "Online", "Offline", "WaitingToComeOnline"
+ONLINE, OFFLINE, WAITING, FAILED = "Online", "Offline", "WaitingToComeOnline", "Failed"
 NO_CHECKPOINTS = "checkpoints of "
 """How the collector begins an entry of `missed` for a resource whose checkpoints it could not list."""
 FIRST_OF_WSFC = 6000
@@ -248,7 +248,8 @@ def _checkpointed(cluster: Cluster, resource: Resource, key: KeyPath) -> Iterato
         )
         tool = _tool(cluster)
         backup = _export(tool, as_typed(key), "before.reg")
-        start = () if backup is None else (backup, tool.online(resource.name))
+        failed = resource.state == FAILED
+        start = () if backup is None else (backup,) if failed else (backup, tool.online(resource.name))
         known = bool(resource.state and host)
         yield Finding(
             kind=Kind.UNSETTLED,
@@ -256,7 +257,8 @@ def _checkpointed(cluster: Cluster, resource: Resource, key: KeyPath) -> Iterato
             key=key,
             node=host or None,
             why=f"{told}, and its checkpoint was not collected: what stands below {as_typed(key)} is replaced when it "
-            "comes online, unless the checkpoint holds it.",
+            "comes online, unless the checkpoint holds it."
+            + (" Find out why it failed before you start it." if failed else ""),
             advice=start if known else ("Get-ClusterResource | ConvertTo-Json | Out-File resources.json",),
             shell=None if known else TargetShell.POWERSHELL,
         )

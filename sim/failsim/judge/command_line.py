@@ -11,6 +11,11 @@ from failsim.quoting import CMD_LINE_LIMIT, TargetShell, quote_cmd, quote_powers
 PLAIN = re.compile(r"\w[\w.-]*", re.ASCII)
 """Names that need no quotes."""
 
+_NUMBER = re.compile(
+    r"(?!(?:0|[1-9]\d{0,19})\Z)(?:0x[\da-f]+|0b[01]+|\d+\.?\d*(?:e-?\d+)?)u?[dlnsy]?(?:[kmgtp]b)?", re.IGNORECASE
+)
+"""What PowerShell reads as a number that prints differently, such as `7d` or `010` (about_Numeric_Literals)."""
+
 
 class Quoted(NamedTuple):
     """An argument that is quoted for the shell, after a `switch` such as `/moveto:`. `optional`: unless it is plain."""
@@ -49,7 +54,8 @@ class LineWriter(msgspec.Struct, frozen=True):
 
     def _argument(self, word: Quoted) -> str | None:
         text = word.text
-        if word.optional and PLAIN.fullmatch(text):
+        is_number = self.shell is TargetShell.POWERSHELL and _NUMBER.fullmatch(text)
+        if word.optional and PLAIN.fullmatch(text) and not is_number:
             return word.switch + text
         if self.shell is TargetShell.POWERSHELL:
             same_in_cmd = text.count("%") < 2 and not text.endswith("\\")

@@ -94,7 +94,7 @@ def _reg_data(value: Value) -> str | Quoted | None:
     if value.type not in EDITABLE:
         return None
     if value.type == Type.BINARY:
-        return value.data.hex()
+        return Quoted(value.data.hex(), optional=True) if value.data else ""
     plain = (Value(Type.SZ, value.data) if value.type == Type.NONE else value).plain()
     if isinstance(plain, int):
         return str(int.from_bytes(value.data, "little"))
@@ -106,10 +106,11 @@ def _reg_data(value: Value) -> str | Quoted | None:
 def _cmdlets(event: events.Write, writer: LineWriter) -> str | None:
     """The write as code for the node itself; None for what the registry provider would change.
 
-    The provider takes `/` for a separator, and the name `(default)` for the default value.
+    The provider takes `/` for a separator, and the name `(default)` for the default value. Assumed: it trims
+    spaces from the end of a path.
     """
     key = as_typed(event.key).replace("HKLM", "HKLM:", 1)
-    if "/" in key or (event.value or "").lower() == "(default)":
+    if "/" in key or key != key.rstrip() or (event.value or "").lower() == "(default)":
         return None
     path, name = writer.literal(key), writer.literal(event.value or "(default)")
     if event.change is Change.DELETE:

@@ -25,6 +25,7 @@ from failsim.judge.monitor import Monitor, watched
 from failsim.judge.reading import Reading
 from failsim.judge.result import decide
 from failsim.judge.telling import MANY
+from failsim.judge.tool import Tool
 from failsim.judge.why import why
 from failsim.registry import KeyPath, KeyTree, as_typed
 from msgspec import structs
@@ -302,7 +303,8 @@ class Verdict:
                 found = self.rules.advice(write)
             else:
                 found = self._adviser(self, write)
-            self._advised[write] = structs.replace(found, then=going_on(self.reading, write, found.commands))
+            then, shell = going_on(self.reading, write, found.commands), found.shell or Tool(self.begin.profile).shell
+            self._advised[write] = structs.replace(found, then=then, shell=shell)
         return self._advised[write]
 
     def story(self, write: int) -> tuple[str, ...]:

@@ -9,6 +9,7 @@ from failsim.judge.conditions import OwnerCondition
 from failsim.judge.doubts import left_out
 from failsim.judge.telling import enumerated
 from failsim.judge.verdict import Verdict
+from failsim.quoting import TargetShell
 
 
 def source(label: str, location: Location | None) -> str:
@@ -69,8 +70,9 @@ def depends(condition: OwnerCondition) -> str:
         f"If {' or '.join(nodes)} owns it, {'the result is inconclusive: ' * (passed is None)}{why.removesuffix('.')}."
         for (passed, why), nodes in alike.items()
     )
+    shell = "PowerShell" if condition.shell is TargetShell.POWERSHELL else "cmd.exe"
     fix = (
-        "To stop the script in that case, add this guard before its first change:"
+        f"To stop the script in that case, add this {shell} guard before its first change:"
         if condition.is_script
         else "Add this line above the changes, in place of any fixed node name:"
     )

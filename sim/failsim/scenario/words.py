@@ -109,6 +109,8 @@ def split(text: str, *, carets: bool = False) -> list[Word]:
     Raises CommandError for a quote that nothing closes, unless only the backslash before it keeps it from closing:
     then the rest of the line belongs to the word, as it does for the program.
     """
+    if carets and "^" in text:
+        return _split_after_carets(text)
     words: list[Word] = []
     at = 0
     while at < len(text):
@@ -121,8 +123,6 @@ def split(text: str, *, carets: bool = False) -> list[Word]:
             if char == "\\":
                 slashes = len(text) - at - len(text[at:].lstrip("\\"))
                 at += slashes
-                if carets and not quote and text.startswith('^"', at):
-                    at += 1
                 if text[at : at + 1] != '"':
                     built += "\\" * slashes
                     continue
@@ -139,8 +139,6 @@ def split(text: str, *, carets: bool = False) -> list[Word]:
                     quote = ""
             elif char == '"':
                 quote, bare = char, False
-            elif char == "^" and carets and at + 1 < len(text):
-                built, at = built + text[at + 1], at + 1
             elif char in TYPOGRAPHIC and built[-1:] in ("", ":", "=", ",", "("):
                 raise CommandError(f"{char} is a word processor's; type {TYPOGRAPHIC[char]}", at)
             elif char == "\u00a0":
@@ -152,6 +150,20 @@ def split(text: str, *, carets: bool = False) -> list[Word]:
             raise CommandError(f"a quote ({quote}) is never closed; close it", start)
         words.append(Word(built, start, bare))
     return words
+
+
+_CARET_OR_QUOTED = re.compile(r'\^.|"[^"]*"?')
+
+
+def _split_after_carets(text: str) -> list[Word]:
+    """cmd.exe removes the carets that are outside quotes before the program reads the line. To it, `\\"` is a quote."""
+    removed = {found.start() for found in _CARET_OR_QUOTED.finditer(text) if found[0][0] == "^"}
+    offsets = [at for at in range(len(text)) if at not in removed]
+    try:
+        words = split("".join(text[at] for at in offsets))
+    except CommandError as error:
+        raise CommandError(error.problem, offsets[error.offset], error.code) from None
+    return [Word(word.text, offsets[word.offset], word.bare) for word in words]
 
 
 def find(word: str, known: Iterable[str]) -> str | None:
