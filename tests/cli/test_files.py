@@ -143,6 +143,10 @@ def test_mixed_line_endings_stay_with_their_lines():
     assert read_saved(b"a\r\nb\nc\r\nd", "a.ps1").encode("b\nnew\na\nc\nd") == b"b\nnew\r\na\r\nc\r\nd"
 
 
+def test_an_ascii_script_that_gains_other_characters_gets_a_mark():
+    assert read_saved(b"a\n", "a.ps1").encode("ö\n") == "ö\n".encode("utf-8-sig")
+
+
 def test_a_batch_file_is_saved_in_the_code_page_of_each_line():
     data = "rem ö\r\nchcp 1251\r\n".encode("cp850") + "rem ж\r\nchcp 65001\r\n".encode("cp1251") + "rem €".encode()
     saved = read_saved(data, "a.cmd")
@@ -301,6 +305,27 @@ def test_a_zip_that_is_unsafe_or_ambiguous_is_refused(call, monkeypatch, name, c
     monkeypatch.setattr(collected_folder, "EXPANDS_FREELY", 1000)
     save({"a.zip": zipped({**collection(), name: bytes(1 << 20 if name == "b.reg" else 1)})})
     assert cause in refusal(call("audit", "a.zip"))
+
+
+@pytest.mark.parametrize(("data", "cause"), [(b"", "is empty"), (REG.replace("\n", "").encode(), "CR line endings")])
+def test_an_export_that_is_not_read_says_why(data, cause):
+    save({**collection(), "NODE2/a.reg": data}, "coll")
+    assert cause in read_cluster("coll").unread[0].why
+
+
+@pytest.mark.parametrize("ending", ["\r\n", "\r"])
+def test_lists_that_were_saved_for_excel_are_read_and_an_unreadable_one_is_named(ending):
+    lists = {
+        "nodes.csv": "sep=;\nName;State;Id\nNODE1; up ;1\n",
+        "resources.csv": "sep=;\nName;State;OwnerGroup\nSpooler;ONLINE;Print\n",
+        "checkpoints.csv": f"Resource,Name\nSpooler,{KEY[5:]}\n",
+    }
+    save({name: text.replace("\n", ending).encode() for name, text in lists.items()}, "coll")
+    cluster = read_cluster("coll")
+    assert (cluster.nodes[0].state, cluster.resources[0].state) == ("Up", "Online")
+    save({"coll/resources.csv": b'[{"Name": '})
+    with pytest.raises(failsim.ClusterError, match=r"resources\.csv: line 1: the JSON is damaged"):
+        read_cluster("coll")
 
 
 # --- encodings

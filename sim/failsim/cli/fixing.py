@@ -134,10 +134,12 @@ def _summary(result: Correction, saved: Saved, made: str) -> Iterator[str]:
     yield from (f"fix: {each}" for each in result.summary)
     if result.refusal:
         yield f"no safe fix: {result.refusal}"
-    elif made == saved.text:
+    elif result.verdict.passed and made == saved.text:
         yield "no fix is needed; the text is unchanged"
     if made != saved.text and _SIGNED.search(saved.text):
         yield "the change invalidates the script's signature; sign it again with Set-AuthenticodeSignature"
+    if saved.needs_mark(made):
+        yield "added a UTF-8 byte order mark, because the fix contains characters that are not ASCII"
     if saved.is_mail:
         yield "the output is the mail's decoded text in UTF-8, not a mail"
 

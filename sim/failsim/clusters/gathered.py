@@ -316,6 +316,8 @@ def gathered(path: str, files: Files, unread: list[Unread]) -> tuple[dict[str, A
         commands = _and([f"'{NEEDED[what]} | ConvertTo-Json'" for what in lacking])
         tells = f"tells of {there}, not of {_and(lacking)}" if there else "tells nothing of a cluster"
         more = f"bring what {commands} print{'s' if len(lacking) == 1 else ''} with it, or " if there else "bring "
+        if meant := [each for each in others if any(what[:-1] in each.file.lower() for what in lacking)]:
+            tells += f" ({meant[0].file}: {meant[0].why})"
         raise ClusterError(f"{path}: {tells}; {more}{BRING.removeprefix('bring ')}")
     if cut := told.cut_checkpoint():
         raise ClusterError(

@@ -60,12 +60,10 @@ def _of_json(text: str) -> list[Row]:
 
 def _of_csv(text: str) -> list[Row]:
     """What `Export-Csv` writes: with or without a line that names the type, by the separator of the country."""
-    text = text.lstrip("\r\n")
-    if text.startswith("#TYPE"):
-        text = text.partition("\n")[2]
-    head = text.partition("\n")[0]
+    text = re.sub(r"\A[\r\n]*(?:(?:#TYPE|sep=)[^\r\n]*[\r\n]+)*", "", text)  # `sep=;` is for Excel
+    head = re.split(r"[\r\n]", text, maxsplit=1)[0]
     separator = max(",;\t", key=head.count)
-    if not head.startswith('"') and not re.fullmatch(rf"\w+(?:{separator}\w+)+\r?", head):
+    if not head.startswith('"') and not re.fullmatch(rf"\w+(?:{separator}\w+)+", head):
         return []
     try:
         return [

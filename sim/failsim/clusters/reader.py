@@ -221,7 +221,12 @@ def _disagreements(key: KeyPath, one: KeyTree, other: KeyTree) -> Iterator[tuple
 
 def _take_text(local: Local, data: bytes) -> Callable[[], KeyTree]:
     """Add a `.reg` file. Returns a function for the tree of this file alone, which is rarely needed."""
-    if not data.rstrip(b"\x1a\0").endswith(b"\n"):
+    end = data.rstrip(b"\x1a\0")[-1:]
+    if not end:
+        raise ValueError("is empty; export it again")
+    if end == b"\r" and b"\n" not in data:
+        raise ValueError("has CR line endings, which 'reg export' does not write; export it again")
+    if end != b"\n":
         raise ValueError("is cut off in the middle of a line; export it again")
     try:
         file = in_view(import_reg(data))

@@ -26,8 +26,11 @@ _BRACKETS = re.compile(r"\[([^\]]+)\]")
 def text(given: Any, numbers: dict[int, str] | None = None) -> str:
     """A text, a number or an object's name."""
     match given:
+        case str() if numbers:
+            word = given.strip().lower()
+            return next((name for number, name in numbers.items() if word in (str(number), name.lower())), given)
         case str():
-            return numbers[int(given)] if numbers and given.isdecimal() and int(given) in numbers else given
+            return given
         case bool() | None:
             return ""
         case int():

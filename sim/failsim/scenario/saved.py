@@ -34,8 +34,14 @@ class Saved(Struct, frozen=True):
     encoding: str
     marked: bool = False
     console: int | None = None
+    is_powershell: bool = False
     is_mail: bool = False
     remarks: tuple[str, ...] = ()
+
+    def needs_mark(self, text: str) -> bool:
+        """Whether a changed script is no longer ASCII, so that Windows PowerShell would misread it as ANSI."""
+        is_plain = self.encoding == "utf-8" and not self.marked and self.text.isascii()
+        return self.is_powershell and is_plain and not text.isascii()
 
     def with_endings(self, text: str) -> str:
         """A changed text in which each line keeps its line ending, and a new line gets the commonest one."""
@@ -48,7 +54,7 @@ class Saved(Struct, frozen=True):
 
     def encode(self, text: str) -> bytes:
         """A changed text with this file's encoding, byte order mark and line endings. Raises UnicodeEncodeError."""
-        text = "\ufeff" * self.marked + self.with_endings(text)
+        text = "\ufeff" * (self.marked or self.needs_mark(text)) + self.with_endings(text)
         return bytes_in(text, self.encoding) if self.console is None else batch_bytes(text, self.console)
 
 
@@ -83,4 +89,4 @@ def read_saved(data: bytes | str, file: str, code_page: int = WESTERN) -> Saved:
         raise ScenarioError(file, 1, 1, problem)
     parts = (_POWERSHELL_END if is_powershell else _END).split(found.text)
     text, endings = "\n".join(parts[::2]), tuple(parts[1::2])
-    return Saved(text, endings, found.encoding, found.marked, console, is_mail, tuple(remarks))
+    return Saved(text, endings, found.encoding, found.marked, console, is_powershell, is_mail, tuple(remarks))
