@@ -1,0 +1,190 @@
+"""The recommended fix is the least disruptive one, there is only one for a procedure, and it does no harm."""
+
+from __future__ import annotations
+
+import html
+from pathlib import Path
+
+import failsim
+import pytest
+from click.testing import CliRunner
+from failsim.cli.rehearsing import runbook
+from failsim.explore.corrected import correction
+from failsim.explore.packed import pack_scenario, unpack_scenario
+from failsim.explore.trial import baseline
+from failsim.history.verdict import Fate
+from failsim.judge.machine_keys import is_machine_wide
+from failsim.judge.verdict import Verdict
+from failsim.registry import KeyPath
+from failsim.report.runbook import recommendation
+from failsim.scenario.model import Scenario
+from msgspec.structs import replace
+
+APP = r"SOFTWARE\Fabrikam\App"
+SERVICES = r"SYSTEM\CurrentControlSet\Services"
+STOP, START = "Stop-ClusterResource App", "Start-ClusterResource App"
+EDIT = rf"Set-ItemProperty HKLM:\{APP} Port 81"
+
+CLUSTER = r"""scenario: One role
+cluster:
+  profile: wsfc
+  nodes: [A, B]
+  groups:
+    Role:
+      resources:
+        Base: {type: Physical Disk, state: %(base)s}
+        App: {checkpoints: ['%(checkpoint)s'], state: %(state)s, depends_on: [Base]}
+registry:
+  all:
+    HKLM\SOFTWARE\Fabrikam\App: {Port: 80, Mode: safe}
+    HKLM\SOFTWARE\Fabrikam\App\Queues: {Depth: 4}
+    HKLM\SOFTWARE\Fabrikam\Reports: {Format: pdf}
+    HKLM\SYSTEM\CurrentControlSet\Control\Lsa: {NoLmHash: 1}
+    HKLM\SYSTEM\CurrentControlSet\Services\Tcpip\Parameters: {Domain: example}
+    HKLM\SYSTEM\CurrentControlSet\Services\Backup\Parameters: {Level: 1}
+    HKLM\SYSTEM\CurrentControlSet\Services\App: {Start: 3}
+    HKLM\SYSTEM\CurrentControlSet\Services\App\Parameters: {Level: 1}
+  A: {HKLM\SOFTWARE\Fabrikam\Agent: {Id: 1}}
+  B: {HKLM\SOFTWARE\Fabrikam\Agent: {Id: 2}}
+"""
+
+
+def text(*steps: str, state: str = "Online", base: str = "Online", checkpoint: str = APP) -> str:
+    """A scenario whose steps are labeled s1, s2, ... and typed on node A, ten seconds apart."""
+    typed = "".join(f"  - {{at: {n}0s, on: A, do: '{step}', as: s{n}}}\n" for n, step in enumerate(steps, 1))
+    return CLUSTER % {"state": state, "base": base, "checkpoint": checkpoint} + (f"steps:\n{typed}" if steps else "")
+
+
+def plan(*steps: str, **cluster: str) -> Scenario:
+    return failsim.loads(text(*steps, **cluster))
+
+
+def commands(scenario: Scenario) -> str:
+    """Every command that the tried advice, the rules alone, or `blame` suggests."""
+    verdict = failsim.run(scenario)
+    advised = [line for each in (verdict, Verdict(verdict.history)) for write in each.writes for line in write.advice]
+    cures = [cure.change for cure in failsim.blame(scenario).values() if cure is not None]
+    return "\n".join((*advised, *(line for change in cures for line in (*change.before, *change.after))))
+
+
+def test_a_scenario_leads_with_editing_before_the_stop() -> None:
+    verdict = failsim.run(plan(STOP, EDIT, rf"Set-ItemProperty HKLM:\{APP} Mode fast", START))
+    for label in ("s2", "s3"):
+        write = verdict.writes[label]
+        assert write.advised.heading(write.fate).startswith(f"Fix: make this change before '{STOP}', while App is")
+        assert write.advice[0].startswith("Start-ClusterResource")  # still the commands in place of the edit
+
+
+def test_an_edit_is_not_moved_above_a_backup() -> None:
+    lost = failsim.run(plan(STOP, rf"reg export HKLM\{APP} old.reg", EDIT, START)).writes["s3"]
+    assert (lost.fate, lost.advised.fix) == (Fate.LOST, "")
+
+
+def test_the_terminal_and_the_page_recommend_what_fix_does(tmp_path: Path) -> None:
+    script = f"{STOP}\n{EDIT}\nSet-ItemProperty HKLM:\\{APP} Mode fast\n{START}\n"
+    file, cluster, page = tmp_path / "a.ps1", tmp_path / "a.yaml", tmp_path / "a.html"
+    file.write_text(script, encoding="utf-8")
+    cluster.write_text(text(), encoding="utf-8")
+    expected = recommendation(correction(script, lambda other: failsim.runbook("a.ps1", plan(), text=other)))
+    assert expected.startswith("Fix: ")
+    for more in (["--page", str(page)], ["--check"]):
+        printed = " ".join(CliRunner().invoke(runbook, [str(file), "--cluster", str(cluster), *more]).output.split())
+        assert printed.count(expected) == 1
+        assert "reg add" not in printed
+    shown = page.read_text(encoding="utf-8")
+    assert html.escape(expected) in shown
+    assert "reg add" not in shown
+
+
+@pytest.mark.parametrize(
+    ("key", "wide"),
+    [
+        (rf"{SERVICES}\Tcpip\Parameters\Interfaces", True),
+        (r"SYSTEM\ControlSet001\Services\lanmanserver\Parameters", True),
+        (r"SYSTEM\CurrentControlSet\Control\SecurityProviders\SCHANNEL\Protocols", True),
+        (r"SOFTWARE\Wow6432Node\Microsoft\.NETFramework\v4.0.30319", True),
+        (r"SOFTWARE\Policies\Fabrikam", True),
+        (r"SOFTWARE\Microsoft", True),
+        (r"SOFTWARE\WOW6432Node", True),
+        (rf"{SERVICES}\App", True),
+        (rf"{SERVICES}\App\Performance", True),
+        (rf"{SERVICES}\App\Parameters", False),
+        (r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PROD\MSSQLServer", False),
+        (APP, False),
+    ],
+)
+def test_which_keys_are_machine_wide(key: str, wide: bool) -> None:
+    assert is_machine_wide(KeyPath.parse(key)) is wide
+
+
+@pytest.mark.parametrize(
+    "key",
+    [
+        rf"{SERVICES}\Tcpip\Parameters",
+        r"SYSTEM\CurrentControlSet\Control\Lsa",
+        rf"{SERVICES}\Backup\Parameters",  # a service that is not clustered
+        r"SOFTWARE\Fabrikam\Agent",  # its Id differs by node
+    ],
+)
+def test_a_key_of_the_node_is_set_on_each_node(key: str) -> None:
+    write = failsim.run(plan(rf"Set-ItemProperty HKLM:\{key} Timeout 5")).writes["s1"]
+    assert write.advised.fix.startswith("make this change on each node")
+    assert [line.split()[:3] for line in write.advice] == [["reg", "add", rf'"\\B\HKLM\{key}"']]
+
+
+def test_a_key_of_the_application_still_gets_a_checkpoint() -> None:
+    assert "Add-ClusterCheckpoint" in commands(plan(r"Set-ItemProperty HKLM:\SOFTWARE\Fabrikam\Reports Format csv"))
+
+
+def test_a_checkpoint_on_the_root_key_of_a_service_is_not_added_again() -> None:
+    root = rf"{SERVICES}\App"
+    scenario = plan(rf"Set-ItemProperty HKLM:\{root} Start 2", START, state="Failed", checkpoint=root)
+    added = {line.split()[-1] for line in commands(scenario).splitlines() if line.startswith("Add-")}
+    assert added == {rf'"{root}\Parameters"'}
+
+
+@pytest.mark.parametrize("states", [{"state": "Failed"}, {"state": "Offline", "base": "Failed"}])
+def test_a_failed_resource_is_not_started(states: dict[str, str]) -> None:
+    suggested = commands(plan(EDIT, START, **states))
+    assert "Remove-ClusterCheckpoint" in suggested
+    assert "Start-" not in suggested
+    assert "Move-" not in suggested
+
+
+def test_a_resource_stays_failed_also_in_a_token() -> None:
+    scenario = unpack_scenario(pack_scenario(replace(plan(EDIT, state="Failed"), text="")))
+    assert failsim.run(scenario).resources["App"]["state"] == "Failed"
+
+
+@pytest.mark.parametrize(
+    "steps",
+    [
+        (rf"New-Item HKLM:\{APP} -Force", EDIT),
+        (STOP, rf"New-Item HKLM:\{APP}\Queues -Force", EDIT, START),
+        (r"New-Item HKLM:\SOFTWARE\Fabrikam\Reports -Force", r"Set-ItemProperty HKLM:\SOFTWARE\Fabrikam\Reports N 1"),
+    ],
+)
+def test_an_implicit_delete_is_removed_and_not_made_permanent(steps: tuple[str, ...]) -> None:
+    scenario = plan(*steps)
+    failing = [write for write in failsim.run(scenario).writes if not write.fate.survives]
+    assert len({write.label for write in failing}) == 2
+    assert all("only if it does not exist" in write.advised.fix for write in failing)
+    assert not commands(scenario)
+
+
+def test_an_explicit_delete_is_made_permanent() -> None:
+    assert "reg delete" in commands(plan(STOP, rf"Remove-ItemProperty HKLM:\{APP} Mode", START))
+
+
+def test_a_trial_says_what_is_worse() -> None:
+    wipe = rf"New-Item HKLM:\{APP}\Queues -Force"
+    assert not baseline(plan(STOP, EDIT, START)).trial(plan(EDIT, STOP, START)).worse
+    assert baseline(plan(EDIT)).trial(plan(EDIT, STOP)).down == {"App": "Offline"}
+    assert baseline(plan(EDIT)).trial(plan(STOP, EDIT, START)).lost == {(f"hklm\\{APP.lower()}", "port")}
+    assert baseline(plan(STOP, wipe, START)).trial(plan(wipe, STOP, START)).wipes
+
+
+def test_a_trial_repeats_the_choices_of_the_original_run() -> None:
+    scenario = failsim.loads(text(EDIT).replace("10s", "{between: [1s, 1h]}"))
+    original = baseline(scenario, seed=7)
+    assert original.trial(scenario).verdict.writes[1].at == original.verdict.writes[1].at > 1_000_000
