@@ -122,8 +122,8 @@ def _checkpoints(fixed: Trace) -> Iterator[tuple[str, str]]:
 def _saved(effects: Trace) -> list[Change]:
     """The writes that reach the checkpoint, or that a later write to the same value on the same node replaces.
 
-    The cluster saves a write on the node where the resource is online, and the owner's key when the checkpoint is added.
-    It restores the key when the resource comes online (KB 174070, KB 912397).
+    The cluster saves a write on the node where the resource is online, and the owner's key when the checkpoint is
+    added. It restores the key when the resource comes online (KB 174070, KB 912397).
     """
     saved: list[Change] = []
     waiting: list[Change] = []

@@ -80,7 +80,8 @@ class HazardWriter(Writer):
         if self.only is not None and form.name not in self.only:
             form = found[0]
         self.used[form.name] = form
-        return self.fill(form, place.at(kind), {"body": body} if "<body>" in form.text else {})
+        has_body = any("<body>" in text for text in (form.text, *dict(form.sections).values()))
+        return self.fill(form, place.at(kind), {"body": body} if has_body else {})
 
 
 def _is_suitable(form: Form, *, sets: bool) -> bool:

@@ -171,9 +171,10 @@ function Invoke-Command {
     [CmdletBinding(DefaultParameterSetName = 'Local')]
     param(
         [Parameter(ParameterSetName = 'Remote', Position = 0)][string[]]$ComputerName,
-        [Parameter(ParameterSetName = 'Remote')][PSTypeName('StubSession')]$Session,
-        [Parameter(ParameterSetName = 'Local', Position = 0)][Parameter(ParameterSetName = 'Remote', Position = 1)][scriptblock]$ScriptBlock,
-        [Parameter(ParameterSetName = 'Remote')][string]$FilePath,
+        [Parameter(ParameterSetName = 'Session')][PSTypeName('StubSession')]$Session,
+        [Parameter(ParameterSetName = 'Local', Position = 0)][Parameter(ParameterSetName = 'Session', Position = 0)]
+        [Parameter(ParameterSetName = 'Remote', Position = 1)][scriptblock]$ScriptBlock,
+        [Parameter(ParameterSetName = 'Remote')][Parameter(ParameterSetName = 'Session')][string]$FilePath,
         [object[]]$ArgumentList = @()
     )
     if ($PSCmdlet.ParameterSetName -eq 'Local') { return & $ScriptBlock @ArgumentList }
