@@ -72,6 +72,7 @@ PLANTED_LOSSES = sized(12, 200, 5_000)
 RARE_FORMS = sized(12, 100, 2_000)  # with rare forms as likely as common ones
 IN_PWSH = sized(6, 60, 1_000, few=6)  # run in real PowerShell as well
 MUTATED = sized(4, 8, 100, few=4)  # under each mutation of an interpreter
+FIXED = sized(3, 40, 1_000, few=3)  # losing scripts that are compared with their --fix output in real PowerShell
 
 # quoting/, wine/: random keys, names and data in suggested commands
 QUOTED_IN_PWSH = sized(40, 500, 10_000)
