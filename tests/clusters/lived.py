@@ -27,7 +27,7 @@ DATA = {
     "List": Value.multi_sz(["one", "two words"]),
     "Nothing": Value.multi_sz([]),
     "Big": Value.qword(2**63 + 5),
-    "Blob": Value.binary(bytes(range(256))),
+    "Blob": Value.binary(bytes(range(32)) + bytes(range(128, 256)) + bytes(96)),
     "No bytes": Value.none(),
     "Old order": Value.dword_big_endian(7),
     "Huge": Value.dword(2**32 - 1),

@@ -1,4 +1,4 @@
-"""The collector's script, run by failsim's own PowerShell on simulated clusters: collected, audited, imported."""
+"""The collector's script, run in real PowerShell on simulated clusters: collected, audited, imported."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from tests import sizes
 from tests.clusters.collected import found
 from tests.clusters.lived import SERVICES, VENDOR, Lived
-from tests.clusters.standins import Collector
+from tests.clusters.standins import Collector, CollectorError
 
 SECRETS = {"Password", "Connection", "Client secret"}
 
@@ -135,7 +135,7 @@ def test_what_it_writes_of_the_cluster(tmp_path: Path, monkeypatch: pytest.Monke
 
 def test_it_writes_over_no_other_cluster(tmp_path: Path) -> None:
     small(tmp_path)
-    with pytest.raises(AssertionError, match="holds a cluster already"):
+    with pytest.raises(CollectorError, match="holds a cluster already"):
         small(tmp_path)
 
 
@@ -145,7 +145,7 @@ def test_it_writes_over_no_other_cluster(tmp_path: Path) -> None:
         ({}, "edited", []),
         ({"closed": ("NODE2",)}, "edited", []),  # read from NODE1
         ({"silent": ("NODE2",)}, "differs", ["NODE2: Microsoft-Windows-FailoverClustering/Operational"]),
-        ({"compiles": False}, "differs", []),  # no times of keys
+        pytest.param({"compiles": False}, "differs", [], marks=pytest.mark.ci),  # no times of keys; a second pwsh
         ({"locked": ("Other",)}, "edited", ["NODE1: HKLM\\SOFTWARE\\Contoso", "NODE2: HKLM\\SOFTWARE\\Contoso"]),
     ],
 )

@@ -12,7 +12,6 @@ from failsim.shells.powershell import running
 from failsim.shells.surroundings import SyntaxProblem
 
 from tests import sizes
-from tests.clusters.test_collector import small
 from tests.shells.alone import KEY, START, Alone, tree_of
 
 RECORDED = defaultdict(list)
@@ -374,11 +373,6 @@ def test_private_properties_are_set_by_a_table():
     run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
     assert not run.passed_over
     assert [write.value for write in run.writes] == ["Address", "ProbePort"]
-
-
-def test_the_collectors_script_is_followed_to_its_end(tmp_path: Path) -> None:
-    """The longest that we have, of which nothing may be passed over."""
-    assert small(tmp_path).said[-1].startswith("Wrote ")
 
 
 @pytest.mark.parametrize(

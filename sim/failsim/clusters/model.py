@@ -155,14 +155,18 @@ def same(one: str, other: str) -> bool:
     return upcase(one) == upcase(other)
 
 
-def differ(one: Value | None, other: Value | None) -> bool:
-    """Whether two values that are not identical are different settings. Secrets are compared by their hashes."""
+def differ(one: Value | None, other: Value | None, *, same_node: bool = False) -> bool:
+    """Whether two values that are not identical are different settings. Secrets are compared by their hashes.
+
+    The collector applies the same rules on every node, so a value that it masked on only one of them differs. Of two
+    exports of the `same_node`, one may simply not have been masked.
+    """
     if one is None or other is None:
         return True
     if with_end(one) == with_end(other):
         return False
     masks = [each for each in map(mask_of, (one, other)) if each is not None]
-    return not masks or (len(masks) == 2 and MASKED + ")" not in masks)
+    return MASKED + ")" not in masks and not (same_node and len(masks) == 1)
 
 
 def mask_of(value: Value) -> str | None:
