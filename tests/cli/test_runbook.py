@@ -32,12 +32,12 @@ def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, st
     return int(end.value.code or 0), out, err
 
 
-def test_the_line_that_is_undone_is_named_with_what_to_type_instead(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_line_that_is_undone_is_named_with_one_fix(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, err = called(capsys, TIDY, *ONLINE)
     assert (status, err) == (1, "")
     assert "30s from line to line, then NODE1 loses power" in " ".join(out.split())
-    assert out.index("line 7 LOST (offline-edit)") < out.index("Instead, type (") < out.index("line 7 is lost")
-    assert "Spooler is offline then, as before: go on with line 8" in " ".join(out.split())
+    assert out.index("line 7 LOST (offline-edit)") < out.index("line 7 is lost") < out.index("Fix: ")
+    assert "Instead, type" not in out
     assert Path(TIDY).read_text(encoding="utf-8").splitlines()[6] in " ".join(out.partition("is lost")[2].split())
 
 

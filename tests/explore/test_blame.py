@@ -57,6 +57,9 @@ def fates(plan: Scenario, label: str, cure: Cure, seed: int | None = None) -> se
 def test_every_loss_of_the_library_has_a_change_that_keeps_it(name: str) -> None:
     plan = scenario(name)
     for label, cure in failsim.blame(plan).items():
+        if name == "new-item-force":  # to keep the write would make the key's implicit deletes permanent
+            assert cure is None
+            continue
         assert cure is not None, label
         assert fates(plan, label, cure) == {Fate.KEPT}, cure.sentence
 

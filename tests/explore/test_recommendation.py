@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import html
+import io
 from pathlib import Path
 
 import failsim
@@ -17,6 +18,7 @@ from failsim.judge.machine_keys import is_machine_wide
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath
 from failsim.report.runbook import recommendation
+from failsim.report.terminal import command, console
 from failsim.scenario.model import Scenario
 from msgspec.structs import replace
 
@@ -188,3 +190,11 @@ def test_a_trial_repeats_the_choices_of_the_original_run() -> None:
     scenario = failsim.loads(text(EDIT).replace("10s", "{between: [1s, 1h]}"))
     original = baseline(scenario, seed=7)
     assert original.trial(scenario).verdict.writes[1].at == original.verdict.writes[1].at > 1_000_000
+
+
+def test_a_command_that_the_output_cannot_show_is_not_offered_for_copying() -> None:
+    raw = io.BytesIO()
+    with io.TextIOWrapper(raw, encoding="ascii") as stream:
+        for data in ("Zurich", "Zürich"):
+            command(console(stream), f"reg add HKLM\\{APP} /v Site /d {data}")
+        assert raw.getvalue().count(b"Do not copy") == 1

@@ -124,7 +124,7 @@ def test_the_worst_stands_first_with_its_story(opened: Opened) -> None:
         "mistake is kept",
     ]
     assert [card.get_attribute("open") is not None for card in cards.all()] == [True, False]
-    assert "Instead, type" in cards.first.inner_text()
+    assert "Instead, type in cmd.exe" in cards.first.inner_text()
     story, picture = cards.first.bounding_box(), there.locator("[data-part=canvas]").bounding_box()
     assert story is not None
     assert picture is not None

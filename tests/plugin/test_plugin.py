@@ -166,7 +166,7 @@ def test_ci_reads_the_story_in_junit(project: Project) -> None:
     (case,) = suite
     assert case.name == TITLE
     assert case.result[0].message == "writes: edit: expected kept, found lost (offline-edit)"
-    assert "Instead, type (" in case.result[0].text
+    assert "Fix: make this change before " in case.result[0].text
 
 
 def test_a_scenario_that_is_wrong_is_one_line_with_its_place(project: Project) -> None:
@@ -260,7 +260,7 @@ def test_a_test_that_fails_tells_the_story_of_its_runs(project: Project) -> None
     )
     result = project.run()
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["*- failsim: near.yaml -*", "edit: lost (offline-edit)", "  Instead, type (*"])
+    result.stdout.fnmatch_lines(["*- failsim: near.yaml -*", "edit: lost (offline-edit)", "  Fix: make this change before *"])
 
 
 def test_the_fixture_names_a_file_that_is_not_there(project: Project) -> None:

@@ -172,7 +172,7 @@ def tried(plan: Scenario, verdict: Verdict, counts: Counter[str]) -> list[str]:
 def doubted(plan: Scenario, verdict: Verdict, counts: Counter[str]) -> None:
     """Count the losses said to be beyond help, and by which cure they are not."""
     for loss in losses(verdict):
-        if not all(write.advice for write in loss.writes):
+        if not all(write.advice or write.advised.fix for write in loss.writes):
             counts["beyond help, it was said"] += 1
             cure = cure_of(plan, verdict, loss)
             if cure is not None:
@@ -244,7 +244,7 @@ def test_advice_that_nobody_could_try_says_so() -> None:
     edit = Verdict(failsim.run(scenario("offline-edit")).history).writes["edit"]
     lease = Verdict(failsim.run(scenario("full-quorum-disk")).history).writes["lease"]
     assert edit.advice == failsim.run(scenario("offline-edit")).writes["edit"].advice
-    assert edit.advised.heading(edit.fate).startswith("Instead, type (by the rules, not tried; ")
+    assert edit.advised.heading(edit.fate).startswith("Instead, type in cmd.exe (by the rules, not tried; ")
     assert lease.why[-1] == "No command would have helped, as far as the rules know: none was tried."
 
 
@@ -294,7 +294,7 @@ def test_commands_that_leave_a_service_offline_say_how_it_goes_on(after: str, th
     text = f"Stop-ClusterResource Spooler\n{edit}\n{after}"
     cluster = scenario("offline-edit")
     lost = failsim.run(failsim.runbook("a.ps1", cluster, text=text)).writes["line 2"]
-    assert lost.advised.heading(lost.fate) == f"Instead, type ({then}):"
+    assert lost.advised.heading(lost.fate) == f"Instead, type in PowerShell ({then}):"
 
 
 @pytest.mark.parametrize("text", ["try {{ {} }}\ncatch {{ Write-Host failed }}", "do {{ {} }}\nuntil ($true)"])

@@ -145,6 +145,8 @@ def say(out: Console, text: str, *, style: str = "", indent: int = 0, hang: int 
 def command(out: Console, text: str, *, indent: int = 6) -> None:
     """A command on a line of its own, never wrapped: it is there to be copied."""
     out.print(Text(" " * indent + printable(text, out), style="bold cyan"), soft_wrap=True)
+    if printable(text, out).split() != text.split():
+        say(out, "Do not copy the line above: this output cannot show all its characters. Use --json.", indent=indent)
 
 
 def replay(out: Console, token: str, *, indent: int = 6) -> None:
