@@ -48,6 +48,8 @@ def quote_powershell(text: str, *, double: bool = False, avoid: str = "", verbat
         units = char.encode("utf-16-be", "surrogatepass").hex(" ", 2).split()
         return _ESCAPES.get(char) or "".join(f"$([char]0x{unit})" for unit in units)
 
+    if text == "--%":  # even in quotes, PowerShell takes this argument for the stop-parsing token
+        return '"--$([char]0x0025)"'
     if not verbatim and any(map(is_hidden, text)):
         return '"' + "".join(map(escape, text)) + '"'
     if double and not any(char in _SPECIAL_IN_DOUBLE_QUOTES for char in text):
@@ -68,7 +70,7 @@ VARIABLE = re.compile(r"%([^%]*?)(\w+)(?=[^%]*%|[\w()]*:)")
 """The start of what a prompt may expand, to the end of the first word. `%NAME:` can end in a later argument."""
 
 _BEFORE_QUOTE = re.compile(r'(\\+)(?=["\0]|\Z)')
-_SPECIAL_IN_CMD = re.compile(r"[&|<>^()]")
+_SPECIAL_IN_CMD = re.compile(r'["&|<>^()]')
 
 
 def quote_cmd(text: str, *, batch: bool = False) -> str:
@@ -80,7 +82,7 @@ def quote_cmd(text: str, *, batch: bool = False) -> str:
     if not text.isprintable():
         raise ValueError(f"cmd.exe cannot pass {text!r} to a program")
     marked = text.replace("%", "%%") if batch else VARIABLE.sub("%\\1\0\\2\0", text)  # \0: a quote that only groups
-    parts = _BEFORE_QUOTE.sub(r"\1\1", marked).replace('"', '\\"').replace("\0", '"').split('"')
-    # cmd.exe does not know `\"`, so to it every second part is outside quotes.
-    parts[1::2] = [_SPECIAL_IN_CMD.sub(r"^\g<0>", part) for part in parts[1::2]]
-    return '"' + '"'.join(parts) + ('"' if len(parts) % 2 else '^"')
+    argument = '"' + _BEFORE_QUOTE.sub(r"\1\1", marked).replace('"', '\\"').replace("\0", '"') + '"'
+    # To cmd.exe, `\"` ends the quoted part. Where that matters, carets hide every quote and operator from it.
+    exposed = '"' in text and (text.count('"') % 2 or _SPECIAL_IN_CMD.search(text.replace('"', "")))
+    return _SPECIAL_IN_CMD.sub(r"^\g<0>", argument) if exposed else argument
