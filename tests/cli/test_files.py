@@ -202,6 +202,11 @@ def test_an_output_that_is_an_input_is_refused(call, arguments):
     assert {path: path.read_bytes() for path in Path().rglob("*.*")} == before
 
 
+def test_a_file_whose_name_is_only_part_of_a_word_is_no_input(call):
+    save({"spool": b"an earlier result"})
+    assert call(*RUNBOOK, "--fix", "--out", "spool")[0] == 0
+
+
 def test_a_link_to_an_input_is_refused(call):
     link("page.html", "c.yaml")
     assert "also the input c.yaml" in refusal(call(*RUNBOOK, "--page", "page.html"))

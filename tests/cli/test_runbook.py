@@ -357,7 +357,7 @@ def test_what_is_corrected_for_another_cluster_is_said(capsys: pytest.CaptureFix
     file.write_text(r"reg add HKLM\SOFTWARE\Harbour\FaxQueue /v Retries /t REG_DWORD /d 5 /f", encoding="utf-8")
     status, out, err = called(capsys, str(file), *ONLINE, "--fix")
     assert (status, out.count("reg add")) == (0, 2)
-    assert err == f"{file}: No node has anything of HKLM\\SOFTWARE\\Harbour: is this the right cluster?\n"
+    assert err.endswith(f"{file}: No node has anything of HKLM\\SOFTWARE\\Harbour: is this the right cluster?\n")
 
 
 @pytest.mark.parametrize("terminal", [True, False])

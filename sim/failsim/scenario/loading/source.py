@@ -122,6 +122,9 @@ class Source:
 
     def beside(self, item: Item, name: str) -> bytes | None:
         """The bytes of a file beside the scenario, None where there is none. Raises ScenarioError for one elsewhere."""
+        return self._bytes(item, name, is_input=True)
+
+    def _bytes(self, item: Item, name: str, *, is_input: bool) -> bytes | None:
         parts = PureWindowsPath(name)
         if parts.is_absolute() or parts.drive or parts.root or ".." in parts.parts or not parts.parts:
             raise self.fail(item, f"file {quoted(name)} is not beside the scenario; name one in its folder")
@@ -136,7 +139,8 @@ class Source:
             if path.stat().st_size > FILE_LIMIT:
                 raise self.fail(item, f"file {quoted(name)} is larger than {FILE_LIMIT >> 20} MiB; take a smaller one")
             self.read = True
-            protect(path, found=True)
+            if is_input:
+                protect(path, found=True)
             return path.read_bytes()
         except (OSError, ValueError) as error:
             if isinstance(error, ScenarioError):
@@ -154,9 +158,13 @@ class Source:
         while texts:
             said = texts.pop().lower()
             for name in there:
-                named = name.lower() in said and name.lower() not in found
-                data = self.beside(Item(name, 1, 1), name) if named else None
-                if data is not None:
+                if name.lower() not in said:
+                    continue
+                # A file `out` is no input of a script that only says `timeout`; a digit may come first, as in `%~dp0`.
+                is_input = re.search(rf"(?<![a-z]){re.escape(name.lower())}(?!\w)", said) is not None
+                is_new = name.lower() not in found
+                data = self._bytes(Item(name, 1, 1), name, is_input=is_input) if is_new or is_input else None
+                if data is not None and is_new:
                     found[name.lower()] = data
                     if PureWindowsPath(name).suffix.lower() in (*ENDINGS, ".psm1"):
                         texts.append(self._names_in(data, name))
