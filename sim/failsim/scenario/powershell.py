@@ -723,7 +723,7 @@ def _value_name(word: Word) -> str:
 
 
 _CONVERTED = re.compile(
-    r"\s*[-+]?(?:0x[0-9a-f]+|(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?)(?:[a-z]{1,2})?\s*|\s+.*|.*\s+|",
+    r"\s*[-+]?(?:0x[0-9a-f]+|(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?)(?:[a-z]{1,2})?\s*|\s.*|.*\s|",
     re.IGNORECASE | re.DOTALL,
 )
 

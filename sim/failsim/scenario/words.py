@@ -121,7 +121,7 @@ def split(text: str, *, carets: bool = False) -> list[Word]:
         while at < len(text) and (quote or text[at] not in " \t"):
             char = text[at]
             if char == "\\":
-                slashes = len(text) - at - len(text[at:].lstrip("\\"))
+                slashes = next(end for end in range(at, len(text) + 1) if text[end : end + 1] != "\\") - at
                 at += slashes
                 if text[at : at + 1] != '"':
                     built += "\\" * slashes

@@ -11,7 +11,7 @@ _BEGINS = re.compile(
 _GOES_ON = re.compile(
     r"\s*(?:\[-?HKEY_[^\]]+\]|\"[^\"]+\"\s*=.*|@\s*=.*|;.*|(?:[0-9a-f]{2},)*[0-9a-f]{2},?\\?)?\s*\Z", re.IGNORECASE
 )
-FILE = re.compile(r"[^\s`\"'(<>|]+\.reg\b", re.IGNORECASE)
+FILE = re.compile(r"(?<![^\s`\"'(<>|])[^\s`\"'(<>|]+\.reg\b", re.IGNORECASE)
 UNNAMED = "attached.reg"
 """How a file is called to which the text gives no name."""
 

@@ -9,7 +9,9 @@ from html import unescape
 from itertools import pairwise
 
 from failsim.scenario.prose.commands import begins
+from failsim.scenario.prose.limits import LONGEST_LINE, without_padding
 
+_BREAK = re.compile(r"\r\n|\r|\n")
 _TAGS = re.compile(
     r"</?(?:p|div|span|pre|code|br|li|ul|ol|h[1-6]|b|strong|em|i|table|tbody|thead)\b[^<>]*>", re.IGNORECASE
 )
@@ -56,12 +58,19 @@ PLACED = re.compile(
 """`## DB2`, `rem on DB2`: whoever types what stands below it does so there."""
 
 
+def overlong(text: str) -> dict[int, str]:
+    """The beginning of each line that is too long to analyze, by its number from 0."""
+    return {at: f"{line.strip()[:60]} ..." for at, line in enumerate(_BREAK.split(text)) if len(line) > LONGEST_LINE}
+
+
 def lines_of(text: str) -> list[str]:
     """The lines, without the signs that a mailer puts before what is quoted, and a wiki's own signs as everybody's.
 
-    Remarks are empty lines.
+    Comments and `overlong` lines become empty lines.
     """
-    lines = _tables(_without_remarks(re.split(r"\r\n|\r|\n", text)))
+    lines = ["" if len(line) > LONGEST_LINE else without_padding(line) for line in _BREAK.split(text)]
+    text = "\n".join(lines)
+    lines = _tables(_without_remarks(lines))
     if _TAGS.search(text):
         lines = [unescape(_TAGS.sub(" ", line)) for line in lines]
     if _WIKI.search(text):

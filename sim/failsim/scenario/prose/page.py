@@ -9,7 +9,7 @@ from functools import cached_property, lru_cache
 from failsim.scenario.not_here import PROMPT
 from failsim.scenario.outline import Block, outline, within
 from failsim.scenario.prose.commands import COMMAND, begins, changing, typed
-from failsim.scenario.prose.lines import FENCE, MARK, cells_of, level, lines_of
+from failsim.scenario.prose.lines import FENCE, MARK, cells_of, level, lines_of, overlong
 from failsim.scenario.prose.output import unrecognized
 from failsim.scenario.prose.resembling import resemblance
 from failsim.scenario.prose.terminal import echoes, tells
@@ -47,6 +47,7 @@ class Page:
     def __init__(self, text: str) -> None:
         self.text = text
         self.lines = lines_of(text)
+        self.overlong = overlong(text)
         self._led_to: dict[int, str] = {}
 
     def __len__(self) -> int:
@@ -55,6 +56,8 @@ class Page:
     @cached_property
     def is_prose(self) -> bool:
         """Whether the text must be read as a ticket, because reading it line by line would drop something."""
+        if self.overlong:
+            return True
         return self._has_sentences or (any(map(PROMPT.match, self.lines)) and bool(self.unrecognized))
 
     @cached_property

@@ -185,7 +185,7 @@ def _are_listed(text: str, nodes: tuple[str, ...]) -> bool:
 def _is_stranger(sentence: str, names: Names) -> bool:
     """Whether a sentence that names no node has a name like theirs: `on DB3`, where there are DB1 and DB2."""
     stems = {node.lower().rstrip("0123456789") for node in names.nodes}
-    alike = re.findall(r"\b(?:on|to|at)\s+(([\w-]+?)\d+)\b", sentence.lower())
+    alike = re.findall(r"\b(?:on|to|at)\s+(([\w-]+?)(?<!\d)\d+)\b", sentence.lower())
     return any(stem in stems and find(name, names.nodes) is None for name, stem in alike)
 
 

@@ -29,6 +29,7 @@ from failsim.scenario.prose.commands import (
     begins,
 )
 from failsim.scenario.prose.fields import is_label
+from failsim.scenario.prose.limits import LINE_TOO_LONG, too_long
 from failsim.scenario.prose.lines import FENCE, MARK, PLACED, cells_of
 from failsim.scenario.prose.naming import parts_of, tokens
 from failsim.scenario.prose.notes import Notes, Reading
@@ -52,7 +53,9 @@ _DATA = ("json", "xml", "yaml", "ini", "output")
 _SPEAKER = re.compile(r"@?([A-Z][a-z]+)(?:,?\s+(?:\w+day,?\s+)?\d{1,2}:\d\d(?::\d\d)?(?::|\s)\s*|:\s+|\s{3,})(?=\S)")
 """`Bea: fail back to DB1`, `Bea 10:04  done`: who does it, or says it."""
 
-_BEHIND = re.compile(r"\s+(?:\((?:on\s+)?(?=[\w-]+\))|(?:#|&\s*rem)\s+(?:run\s+)?on\s+)([\w-]+)\)?\s*\Z", re.IGNORECASE)
+_BEHIND = re.compile(
+    r"(?<!\s)\s+(?:\((?:on\s+)?(?=[\w-]+\))|(?:#|&\s*rem)\s+(?:run\s+)?on\s+)([\w-]+)\)?\s*\Z", re.IGNORECASE
+)
 """`reg add ... (DB2)`, `reg add ... # on DB2`."""
 
 _BARE_PLACE = re.compile(r"(?:\(|on\s|\w+:).*[^:]\Z", re.IGNORECASE)
@@ -117,6 +120,7 @@ class _Reader:
             fence = FENCE.match(self.page.lines[at])
             at = self.fence(at, fence) if fence is not None else self.one(at)
             self.notes.account(at, first)
+        self.notes.out += (Left(at + 1, text, LINE_TOO_LONG) for at, text in self.page.overlong.items())
         for file, line in self.files.items():
             if not any(file in each.text.lower() for each in self.notes.out if isinstance(each, Instruction)):
                 self.notes.out.append(Left(line, file, "whether this file is imported, and where, is not known"))
@@ -179,7 +183,8 @@ class _Reader:
         cells = cells_of(line)
         if cells:
             self.order(at)
-            self.tables.row(at, cells)
+            if not any(self.is_too_long(at, cell) for cell in cells if not begins(cell)):
+                self.tables.row(at, cells)
         elif (shown := self.pasted.named_prompt(rest)) is not None:
             self.notes.take(at, rest[shown.end() :], (str(find(shown[1], self.names.nodes)),))
         elif PROMPT.match(rest) is not None and not rest.startswith("$ "):
@@ -206,10 +211,18 @@ class _Reader:
     def paragraph(self, at: int, text: str, *, marked: bool) -> int:
         """A sentence with the lines in which it goes on; answers with the line behind it."""
         text, after = self.page.paragraph(at, text)
+        if self.is_too_long(at, text):
+            return after
         if self.notes.not_run is None and self.trails(at, text):
             self.notes.leave(at, "whether that is said of the command above it is not known")
         self.sentences.sentence(at, text, marked=marked)
         return after
+
+    def is_too_long(self, at: int, text: str) -> bool:
+        """Whether a paragraph or a cell exceeds a limit. If so, it is reported."""
+        if why := too_long(text):
+            self.notes.out.append(Left(at + 1, f"{text.strip()[:60]} ...", why))
+        return bool(why)
 
     def trails(self, at: int, text: str) -> bool:
         """Whether a line names another node than the command above it has, and heads nothing: `(on DB2)`."""

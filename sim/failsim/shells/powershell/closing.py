@@ -23,6 +23,7 @@ _NEVER_RUN = "the script block that contains it was never run"
 _ONLY_FUNCTIONS = Reason(
     "the file only defines functions, and nothing calls them", "name a call with --call 'FUNCTION -Parameter VALUE'"
 )
+_MOST_CALLERS = 30
 _PER_CALL = ("_", "psitem", "args", "input", "matches")
 """Variables that PowerShell sets for each call, item or match."""
 
@@ -112,6 +113,8 @@ class _Closing:
             return (Status.UNRESOLVED, _NEVER_RUN) if never else outer
         if point.name in seen:
             return Status.NOT_REACHED, f"only {point.name} itself calls it"
+        if len(seen) > _MOST_CALLERS:
+            return Status.UNRESOLVED, f"its chain of callers has more than {_MOST_CALLERS} functions"
         uses = [(each, use) for each in self.all for use in numbers(each.source.inventory.uses.get(point.name, 0))]
         if not uses:
             return self._unused(evidence, point.name)

@@ -128,7 +128,7 @@ class Compiler:
         self.called = called
         self.file = file
         self._inside = inside
-        self._breaks = [at for at, char in enumerate(text) if char == "\n"]
+        self._breaks = [found.start() for found in re.finditer("\n", text)]
         self.identity = int.from_bytes(sha256(f"{inside}:{text}".encode("utf-8", "surrogatepass")).digest()[:8])
         # A code is known by its number, in other processes too: a text that is run later has numbers of its own.
         self._count = 0 if inside is None else self.identity

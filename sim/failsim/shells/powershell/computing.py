@@ -322,6 +322,8 @@ def compute(shell: Shell, frame: Run, step: tuple[Any, ...]) -> None:
     elif name == "text" and type(frame.values[depth]) is not Unknown:
         known = frame.values[depth : frame.values.index(unknown, depth)]
         unknown = Unknown(unknown.why, "".join(map(values.text_of, map(plain, known))) + unknown.begins)
+    if name == "binary" and more[0].endswith("match") and type(unknown) is Unknown:
+        frame.scope.variables["matches"] = Unknown(unknown.why)  # it is replaced only if the pattern matches
     del frame.values[depth:]
     frame.values.append(unknown)
 

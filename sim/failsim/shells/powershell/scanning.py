@@ -17,7 +17,7 @@ Node = tuple[Any, ...]
 """A kind, the offset at which it begins, and its parts."""
 
 SINGLE, DOUBLE, DASH = "'‘’‚‛", '"“”„', "-–—―"
-_BLANKS = r"`?[^\S\r\n]|`\r?\n|<#.*?#>"
+_BLANKS = r"`?[^\S\r\n]++|`\r?\n|<#.*?#>"
 BLANK = re.compile(rf"(?:{_BLANKS})+", re.DOTALL)
 BREAKS = re.compile(rf"(?:{_BLANKS}|[\r\n]|#[^\r\n]*)+", re.DOTALL)
 SEPARATORS = re.compile(rf"(?:{_BLANKS}|[\r\n;]|#[^\r\n]*)+", re.DOTALL)
@@ -56,6 +56,7 @@ HERE = re.compile(rf"@([{SINGLE}{DOUBLE}])[ \t]*(\r?\n)")
 CLOSES = re.compile(rf"\r?\n[{SINGLE}]@"), re.compile(rf"\r?\n[{DOUBLE}]@")
 """How texts of several lines end: one as it is written, and one with variables."""
 _VERBATIM = re.compile(f"((?:[^{SINGLE}]+|[{SINGLE}]{{2}})*+)[{SINGLE}]")
+_ORDINARY = re.compile(f"[^{DOUBLE}`$\r\n]+")
 NEVER_CLOSED = "this text is never closed; its quote and '@' stand at the beginning of a line"
 DEEPEST = 80
 """The limit for the nesting of blocks, pipelines and operands. A pair of brackets usually counts twice."""
@@ -213,8 +214,9 @@ class Scanner:
                 parts += ["".join(text), self.primary()]
                 text = []
             else:
-                text.append(char)
-                self.at += 1
+                start, self.at = self.at, self.at + 1
+                self.skip(_ORDINARY)
+                text.append(self.text[start : self.at])
         raise self.problem('this quote (") is never closed' if closes is None else NEVER_CLOSED, begin)
 
     def _escaped(self) -> str:

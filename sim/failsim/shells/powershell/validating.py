@@ -16,7 +16,7 @@ from failsim.shells.powershell.compiling import Parameter
 from failsim.shells.powershell.frames import Run, Then
 from failsim.shells.powershell.parameters import refused
 from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import Assumed, Trouble, Unknown, each, truth
+from failsim.shells.powershell.values import Assumed, Trouble, Unclear, Unknown, each, truth
 
 _HOLDS = {
     "set": "$_ -in @(GIVEN)",
@@ -54,12 +54,15 @@ def validate(shell: Shell, parameter: Parameter, value: Any, line: int) -> None:
         for item in items:
             if type(item) not in (Unknown, Assumed):
                 holds: list[Any] = []
-                shell.frames.append(Then("validated", [parameter.name, holds]))
+                shell.frames.append(Then("validated", [parameter.name, holds, found[1].lower() == "pattern"]))
                 shell.call_block(block, item, holds, own=True)
 
 
-def _validated_then(_: Shell, name: str, said: list[Any]) -> None:
-    if not any(type(one) is Unknown for one in said) and not (said and truth(said[-1])):
+def _validated_then(_: Shell, name: str, said: list[Any], is_pattern: bool) -> None:
+    unknown = next((one for one in said if type(one) is Unknown), None)
+    if unknown is not None and is_pattern:  # the value is known, so the pattern is unsupported or exceeds a limit
+        raise Unclear(unknown)
+    if unknown is None and not (said and truth(said[-1])):
         raise Trouble("ParameterArgumentValidationError", f"Cannot validate argument on parameter '{name}'.", BINDING)
 
 

@@ -1,0 +1,32 @@
+"""The limits for the length of lines and sentences. Some rules for reading them take quadratic or cubic time."""
+
+from __future__ import annotations
+
+import re
+
+LONGEST_LINE = 32_767
+"""The longest command line that Windows can start (CreateProcess, `lpCommandLine`)."""
+LONGEST_PARAGRAPH, LONGEST_WORD, LONGEST_GAP = 4_000, 1_000, 100
+
+_NEXT_STEP = "shorten it, or put its command on a line of its own"
+LINE_TOO_LONG = f"the line has more than {LONGEST_LINE:,} characters and is not analyzed; put it in a script file"
+
+_GAP_OR_QUOTED = re.compile(rf"""("[^"]*"|'[^']*'|\u201c[^\u201c\u201d]*\u201d)|(\s{{{LONGEST_GAP}}})\s+""")
+
+
+def without_padding(line: str) -> str:
+    """The line with long runs of blanks shortened, unless they are in quotes."""
+    return _GAP_OR_QUOTED.sub(r"\1\2", line) if len(line) > LONGEST_GAP else line
+
+
+def too_long(text: str) -> str:
+    """Why a paragraph or a table cell is not analyzed; empty if it is within the limits."""
+    if len(text) > LONGEST_PARAGRAPH:
+        found = f"more than {LONGEST_PARAGRAPH:,} characters"
+    elif any(len(word) > LONGEST_WORD for word in text.split()):
+        found = f"a word of more than {LONGEST_WORD:,} characters"
+    elif re.search(rf"\s{{{LONGEST_GAP + 1}}}", text.strip()):
+        found = f"more than {LONGEST_GAP} blanks in a row"
+    else:
+        return ""
+    return f"the paragraph has {found} and is not analyzed; {_NEXT_STEP}"
