@@ -12,7 +12,7 @@ FLOORS = {"registry": 95, "checkpoint": 95, "judge": 95}
 TESTS = (
     *("judge", "registry", "stories", "clusters/test_brought.py", "crashes/test_sectors.py", "crashes/test_store.py"),
     *("laws/test_database.py", "laws/test_runs.py", "quality/test_advice.py", "snapshots/test_documents.py"),
-    "wine/test_retyped.py",
+    "quoting/test_read_back.py",
 )
 """What reaches those rooms' lines, few examples of each. All tests would take ten times as long, for a line or two."""
 

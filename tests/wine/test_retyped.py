@@ -1,57 +1,67 @@
-r"""The `reg` commands that are advised say the same to cmd.exe and reg.exe of Wine as to failsim's own reader.
+r"""Suggested `reg` commands in Wine's cmd.exe, at a prompt and in a batch file.
 
-Each is typed into `cmd /c`, but for `\\NODE\`: Wine's reg.exe asks no other machine.
+The commands lose their `\\NODE\`, because Wine's reg.exe cannot reach another machine.
 """
 
 from __future__ import annotations
 
 import pytest
 from failsim.history import events
-from failsim.history.events import Change
-from failsim.judge.retyped import edit_command
-from failsim.live.wine import Agent
-from failsim.registry import KeyPath, KeyTree, Value
-from failsim.registry.values import Type
-from failsim.scenario.command import SetValue
-from failsim.scenario.command_text import Files, Names, parse_command
+from failsim.judge.tool import Tool
+from failsim.live.wine import Agent, Ran
+from failsim.registry import KeyTree, Value
 
-HOME = KeyPath(("SOFTWARE", "Contoso"))
+from tests import sizes
+from tests.quoting import cases
 
 WORDS = [
-    *("plain", "two words", "/slash", "a|b", "a<b>c", "a&b", "a^b", "a&&echo b", "(a)", "a,b;c=d", "!a!", "it's"),
-    *("%SystemRoot%", "100%", "%", "%%", r"%SystemRoot%\system32", "a %PATH% b", "50% & 60%", "^%PATH^%"),
+    *("/slash", "a<b>c", "a^b", "a&&echo canary", "(a),b;c=d", "!OS!", "%%", "^%OS^%", r"%SystemRoot%\Logs\%OS%"),
+    *("C:\\My Logs\\", r'"C:\a b.exe" -k', 'a" & echo canary & "', '\\"%OS%'),
 ]
 
 
-def written(name: str, text: str) -> events.Write:
-    data = Value(Type.SZ, (text + "\0").encode("utf-16-le"))
-    return events.Write(
-        id=1, at=0, node="N1", write=1, command=1, key=HOME, value=name, change=Change.SET, data=data, replaced=()
+def commands(tool: Tool, words: list[str], count: int, pieces: tuple[str, ...]) -> dict[str, events.Write]:
+    """The lines for these words and for so many random writes. tests/quoting runs those that need PowerShell."""
+    writes = [cases.write(cases.HOME / "words", word, Value.sz(word)) for word in words]
+    lines: dict[str, events.Write] = {}
+    seed = 0
+    while len(lines) < len(words) + count:
+        event = writes.pop() if writes else cases.random_write(seed := seed + 1, pieces)
+        line = str(tool.edit(event, "N1"))
+        if line.startswith("reg add"):
+            lines[line.replace(r"\\N1\HKLM", "HKLM", 1)] = event
+    return lines
+
+
+def check(agent: Agent, lines: dict[str, events.Write], runs: list[Ran]) -> None:
+    """The registry has exactly these values, and the only output is one message of reg.exe for each."""
+    keys = agent.query_key(cases.HOME).walk()
+    found = {(path, name): value for path, key in keys for name, value in key.values.items()}
+    wrong = [line for line, each in lines.items() if found.get((each.key.names[-1:], each.value)) != each.data]
+    assert not wrong, "\n".join(wrong)
+    assert len(found) == len(lines)
+    printed = [line for ran in runs for line in (ran.output + ran.errors).splitlines() if line.strip()]
+    assert printed == [printed[-1]] * len(lines)
+
+
+@pytest.fixture(autouse=True)
+def empty_key(agent: Agent) -> None:
+    agent.create_key(cases.HOME)
+    agent.restore_key(cases.HOME, KeyTree())
+
+
+@pytest.mark.parametrize("batch", [False, True], ids=["prompt", "batch file"])
+def test_every_word_arrives_unchanged_and_nothing_else_runs(agent: Agent, batch: bool) -> None:
+    """In ASCII, because both kinds of input are read in the console's code page."""
+    lines = commands(Tool("nt4", batch=batch), WORDS, sizes.QUOTED_IN_WINE, cases.ASCII)
+    text = "".join(f"{line}\r\n" for line in ("@echo off", "echo begin", *lines, "exit"))
+    (agent.prefix.folder / "drive_c" / "quoted.cmd").write_bytes(text.encode("ascii"))
+    ran = agent.run(r"cmd /c C:\quoted.cmd" if batch else "cmd", typed=text, seconds=60 + len(lines))
+    check(agent, lines, [Ran(ran.status, ran.output.partition("begin")[2], ran.errors)])
+
+
+def test_other_scripts_and_typographic_quotes_arrive_unchanged(agent: Agent) -> None:
+    lines = commands(
+        Tool("nt4"), ["\u201cŁ\u201d & \u2018漢\u2019 %ä% 😀"], sizes.QUOTED_IN_WINE // 40, cases.PRINTABLE
     )
-
-
-@pytest.mark.parametrize("word", WORDS)
-def test_our_own_reader_takes_it_as_it_is_meant(word: str) -> None:
-    line = edit_command(written(word, word), "N1")
-    assert line is not None
-    request = parse_command(line, Names(("N1",), (), ()), Files(lambda _: None, lambda _: None)).request
-    assert isinstance(request, SetValue)
-    assert (request.name, request.value) == (word, written(word, word).data)
-
-
-def test_what_no_line_can_say_is_not_written() -> None:
-    for word in ('a"b', "a\\", "a\nb", "a\tb"):
-        assert edit_command(written(word, "x"), "N1") is None
-        assert edit_command(written("x", word), "N1") is None
-
-
-def test_wine_takes_it_as_it_is_meant(agent: Agent) -> None:
-    agent.create_key(HOME)
-    agent.restore_key(HOME, KeyTree())
-    for word in WORDS:
-        line = edit_command(written(word, word), "N1")
-        assert line is not None
-        ran = agent.run("cmd /c " + line.replace(r"\\N1\HKLM", "HKLM"), seconds=30)
-        assert ran.status == 0, (line, ran)
-    found = agent.query_key(HOME).values
-    assert {name: value.plain() for name, value in found.items()} == {word: word for word in WORDS}
+    check(agent, lines, [agent.run(f"cmd /c {line}", seconds=60) for line in lines])

@@ -55,6 +55,7 @@ _IN_POWERSHELL = re.compile(
     r"""(?:"[^"]*"|'[^']*'|[^"'])*?(?:;|\s\#|\|\s*(?:[a-z]+-[a-z]|%|\?|ft\b|fl\b))""", re.IGNORECASE
 )
 _PRINTS = re.compile(r"(?:echo|rem|title|set)(?![\w-])", re.IGNORECASE)
+_CARET_QUOTE = re.compile(r"\w+ [^\"';]*\s\^\"")
 
 _DECIDES = {
     "powershell": re.compile(
@@ -111,7 +112,7 @@ def _is_pasted_session(text: str, form: Form) -> bool:
 def shell_for(line: str) -> str:
     """The shell that a line is for, by its name: cmd.exe, unless it has what only PowerShell knows."""
     line = line.lstrip()
-    if _PRINTS.match(line):
+    if _PRINTS.match(line) or _CARET_QUOTE.match(line):
         return "cmd"
     return "powershell" if _POWERSHELL.match(line) or _IN_POWERSHELL.match(line) else "cmd"
 

@@ -13,7 +13,7 @@ from typing import Any
 
 from failsim.registry import EMPTY
 from failsim.scenario.command import ExportKey, Nothing, Request, SaveKey
-from failsim.scenario.command_text import HERE, parse_command, split, tool_of
+from failsim.scenario.command_text import HERE, parse_command, tool_of
 from failsim.scenario.not_here import IDLE
 from failsim.scenario.powershell import SHOWN_OTHERWISE
 from failsim.scenario.words import CommandError, Files, Names, Word, named
@@ -86,12 +86,18 @@ def follows(shell: str, text: str, around: Surroundings) -> bool:
     told = [ask for way in ways for ask in way or () if not isinstance(ask, Note)]
     not_run = (ask for ask in told if isinstance(ask, PassOver))
     left = next((ask for ask in not_run if (ask.code or code_of(ask.why)) != MISSING_FILE), None)
-    if left is not None and tool_of(split(left.text)[0]) in STARTERS:
+    if left is not None and _program(left.text) in STARTERS:
         raise CommandError(left.why, max(0, text.find(left.text)))
     carries = _KEEPS.search(text) is not None or any(
-        tool_of(split(line)[0]) in TOOLS for line in text.splitlines() if line.strip()
+        _program(line) in TOOLS for line in text.splitlines() if line.strip()
     )
     return (bool(told) or carries) and None not in ways and left is None
+
+
+def _program(line: str) -> str:
+    """The program that a line starts. The quotes in the rest of the line are for its shell to read."""
+    first = re.match(r'\s*((?:"[^"]*"|\S)*)', line)
+    return tool_of(Word(first[1].replace('"', "") if first else "", 0))
 
 
 def _ways(shell: str, text: str, around: Surroundings) -> list[tuple[Ask, ...] | None]:
