@@ -137,7 +137,8 @@ MISTAKES = {
     f"Invoke-Command NODE1,NODE3 {{ {PORT} }}": "x.txt:1:22: unknown node 'NODE3'",
     "Enter-PSSession NODE3": "x.txt:1:17: unknown node 'NODE3'",
     r"reg import \\files\changes\port.reg": r"x.txt:1:1: no file '\\files\changes\port.reg' beside the runbook",
-    "": "x.txt:1:1: has no command; ",
+    "": "x.txt:1:1: the file is empty; ",
+    "rem nothing": "x.txt:1:1: has no command; ",
     "rem nothing": "x.txt:1:1: has no command; ",
 }
 

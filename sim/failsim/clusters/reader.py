@@ -215,7 +215,7 @@ def _take(local: Local, name: str, data: bytes, key: str) -> None:
 def _disagreements(key: KeyPath, one: KeyTree, other: KeyTree) -> Iterator[tuple[KeyPath, str]]:
     """The values in or below a key that are not the same in two exports of it."""
     for change in diff(one.at(key) or EMPTY, other.at(key) or EMPTY):
-        if change.name is not None and differ(change.before, change.after):
+        if change.name is not None and differ(change.before, change.after, same_node=True):
             yield KeyPath((*key.names, *change.path)), change.name
 
 
