@@ -161,7 +161,6 @@ def test_a_resource_stays_failed_also_in_a_token() -> None:
 @pytest.mark.parametrize(
     "steps",
     [
-        (rf"New-Item HKLM:\{APP} -Force", EDIT),
         (STOP, rf"New-Item HKLM:\{APP}\Queues -Force", EDIT, START),
         (r"New-Item HKLM:\SOFTWARE\Fabrikam\Reports -Force", r"Set-ItemProperty HKLM:\SOFTWARE\Fabrikam\Reports N 1"),
     ],
@@ -172,6 +171,12 @@ def test_an_implicit_delete_is_removed_and_not_made_permanent(steps: tuple[str, 
     assert len({write.label for write in failing}) == 2
     assert all("only if it does not exist" in write.advised.fix for write in failing)
     assert not commands(scenario)
+
+
+def test_a_checkpoint_is_not_added_again_over_a_key_that_was_emptied() -> None:
+    verdict = failsim.run(failsim.runbook("a.ps1", plan(), text=f"New-Item HKLM:\\{APP} -Force\n{EDIT}\n"))
+    assert not any(write.advice for write in verdict.writes)
+    assert verdict.writes["line 2"].why[-1].startswith(rf"Fix: create HKLM\{APP} only if it does not exist")
 
 
 def test_an_explicit_delete_is_made_permanent() -> None:

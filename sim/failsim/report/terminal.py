@@ -42,6 +42,9 @@ NOBODYS = ""
 NARROW = 64
 """Below so many columns lanes become words: there is no room for one beside the other."""
 
+CELL = 1_000
+"""The timeline shows this many characters of a command or value."""
+
 LONG = 600
 """A token of more characters is not shown whole on a terminal."""
 
@@ -270,7 +273,8 @@ def timeline(verdict: Verdict, out: Console) -> None:
     for at, lane, text, style in rows:
         cells = [Text(bar, style="dim") for _ in lanes]
         if lane in lanes:
-            cells[lanes.index(lane)] = Text("\n".join(_folded(printable(text, out), widths[lane])), style=style)
+            shown = text if len(text) <= CELL else f"{text[:CELL]} ..."
+            cells[lanes.index(lane)] = Text("\n".join(_folded(printable(shown, out), widths[lane])), style=style)
         table.add_row("" if at == previous else clock(at), *cells)
         previous = at
     for line in out.render_lines(table):
