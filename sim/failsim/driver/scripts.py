@@ -25,6 +25,7 @@ from failsim.history.expect import Invariant
 from failsim.scenario.command import RegistryRequest, SetParameters
 from failsim.scenario.model import Do, Script
 from failsim.scenario.supplied import assumed
+from failsim.shells import tracing
 from failsim.shells.accounting import entry_of
 from failsim.shells.machine import Answer, Ask, Clock, End, Enter, Look, Note, PassOver, Pause, Say
 from failsim.shells.surroundings import Surroundings, names_of
@@ -116,9 +117,9 @@ def _resume(world: World, running: Running, effect: Resume) -> Ask:
         _interrupted(world, effect.index)
     else:
         playing.machine.disks = disks(world)
-        asked = playing.machine.resume(playing.answer)
+        asked = tracing.resume(playing.machine, playing.answer, effect.index, playing.node, world.now)
     while (answer := _answer_at_once(world, effect.index, asked)) is not None:
-        asked = playing.machine.resume(answer)
+        asked = tracing.resume(playing.machine, answer, effect.index, playing.node, world.now)
     if not playing.gone:
         world.files = playing.machine.disks.files
     playing.ask, playing.answer = asked, Answer()

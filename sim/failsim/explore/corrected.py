@@ -1,45 +1,38 @@
-"""The corrected procedure: the user's own text, with as little as possible in another place, tried before it is shown.
+"""The corrected procedure: the smallest change that makes its edits survive and keeps all its other effects.
 
-What is lost is moved to where the resource is online: before the command that takes it offline, so that the service
-reads it when it starts. What stands on a node that hosts nothing is typed on the one that does, what no checkpoint
-holds on all. Where nothing else helps, the checkpoint is made anew around the change (KB 912397).
-
-Never:    a text that makes other changes than the user's; what would be is no candidate.
+`candidates` proposes changes. One is accepted if nothing in `barriers` forbids it, and if its run and its dry run pass
+the rule in `effects`. Changes are made one at a time, each compared with the text before it.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
+from difflib import SequenceMatcher
 from itertools import islice
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.counterfactual import leaves_more_unresolved
-from failsim.explore.replay import tell
-from failsim.history import events
-from failsim.history.events import Change
+from failsim.explore.barriers import spoiled_layout
+from failsim.explore.candidates import Candidate, Candidates, lost_lines, wiping_lines
+from failsim.explore.effects import Run, changes_in, difference, effects_of
+from failsim.explore.rewrites import as_dry_run
+from failsim.explore.trial import Baseline, Trial, baseline
 from failsim.history.verdict import Fate
 from failsim.judge.telling import MANY
-from failsim.judge.tool import Tool
-from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.registry import physical
+from failsim.judge.verdict import Verdict
 from failsim.scenario.document import ScenarioError
-from failsim.scenario.elsewhere import is_done, is_shown, named, named_instead, sent, session, with_all
 from failsim.scenario.model import Scenario, Script
-from failsim.scenario.rearranging import Procedure
+from failsim.shells.tracing import recording
 from msgspec import Struct
 
 EFFORT = 20_000
-"""So many events happen in all runs that are made for one text: ten seconds or so."""
+"""The number of events in all trial runs for one procedure, which take about ten seconds."""
 
 STARTS = 12
-"""From so many texts that are no better than the user's a second step is tried."""
+"""From this many changes that gain nothing by themselves, a second change is tried."""
 
-NEAR = 12
-"""So many lines above an edit may say where it is typed."""
-
-_NEW_KEY = re.compile(r"(\s*)(New-Item\s+(?:-(?:Literal)?Path\s+)?(\"[^\"]+\"|'[^']+'|[^\s|]+).*?)\s*\Z", re.IGNORECASE)
+DRY_RUN_MARGIN = 5_000_000
+"""How many microseconds a dry run may last beyond the real run's last command."""
 
 Rehearse = Callable[[str], Scenario]
 """The scenario of a text; raises ScenarioError."""
@@ -58,56 +51,36 @@ class Correction(Struct, frozen=True):
     refusal: str = ""
 
 
+class _Version(Struct, frozen=True):
+    """A text on the way to the fix. `origins`: for each of its lines, the original line, from 0."""
+
+    run: Run
+    origins: Sequence[int]
+    summary: tuple[str, ...] = ()
+
+    @property
+    def losses(self) -> tuple[int, int]:
+        """Fewer is better. An implicit delete counts first, because nothing else is tried until it is gone."""
+        return len(wiping_lines(self.run)), len({self.origins[at] for at in self.lost})
+
+    @property
+    def lost(self) -> list[int]:
+        return [line for line in lost_lines(self.run.verdict) if line < len(self.origins)]
+
+
 def correction(text: str, rehearse: Rehearse, policy: Policy | None = None) -> Correction:
     """The smallest safe change to a procedure that makes its registry changes survive."""
-    made, verdict = corrected(text, rehearse, policy)
-    refusal = "no change was found that keeps the procedure's other effects" if _gone(verdict) else ""
-    return Correction(made, verdict, ("use the script that --fix prints",) if made != text else (), refusal)
+    search = _Search(text, rehearse, policy)
+    best = search.original
+    while best.lost and (better := search.improved(best)) is not None:
+        best = better
+    return Correction(best.run.text, best.run.verdict, best.summary, search.refusal(best))
 
 
 def corrected(text: str, rehearse: Rehearse, policy: Policy | None = None) -> tuple[str, Verdict]:
-    """The text of which the fewest writes do not survive, the smallest change first, and what becomes of them."""
-    scenario = rehearse(text)
-    shell = shell_of(scenario)
-    first = _run(scenario, policy)
-    best = text, first
-    seen, left = {text}, EFFORT
-
-    def tried(start: str, verdict: Verdict) -> Iterator[tuple[str, Verdict] | None]:
-        """What can be made of a text in one step, and does what the user's does; None after what belongs together."""
-        nonlocal left
-        for other in _candidates(start, verdict, shell):
-            if left <= 0:
-                return
-            if other is None:
-                yield None
-            elif other not in seen:
-                seen.add(other)
-                left -= len(first.history)
-                with suppress(ScenarioError):
-                    found = _run(rehearse(other), policy)
-                    if all(each(found, first) for each in KEEPS):
-                        yield other, found
-
-    better = True
-    while better and _gone(best[1]):
-        starts, better = [best], False
-        for start in islice(starts, STARTS):  # what is as good may be one step away from what is better
-            least = best
-            for other in tried(*start):
-                if other is None:
-                    if better and len(_gone(start[1])) > MANY:  # where much is lost, whatever helps is taken
-                        break
-                elif len(_gone(other[1])) < len(_gone(least[1])):
-                    least, better = other, True
-                    if not _gone(other[1]):
-                        return other
-                elif start is best:
-                    starts.append(other)
-            if better:
-                best = least
-                break
-    return best
+    """The text and the verdict of `correction`."""
+    found = correction(text, rehearse, policy)
+    return found.text, found.verdict
 
 
 def shell_of(scenario: Scenario) -> str:
@@ -115,211 +88,142 @@ def shell_of(scenario: Scenario) -> str:
     return next((step.act.shell for step in scenario.steps if isinstance(step.act, Script)), "prose")
 
 
-def _run(scenario: Scenario, policy: Policy | None) -> Verdict:
-    told = tell(scenario, policy=policy)
-    return Verdict(told.history, monitor=told.monitor)
+class _Search:
+    """`rejected`: why the changes that would have helped the latest version are unsafe."""
+
+    def __init__(self, text: str, rehearse: Rehearse, policy: Policy | None) -> None:
+        scenario = rehearse(text)
+        self.rehearse, self.shell = rehearse, _shell(scenario, rehearse)
+        with recording() as records:
+            self.base = baseline(scenario, policy=policy)
+        run = Run(text, self.base.verdict, effects_of(scenario, self.base.verdict, records), self.shell != "prose")
+        self.original = _Version(run, range(text.count("\n") + 1))
+        self.seen, self.effort = {text}, EFFORT
+        self.rejected: list[str] = []
+
+    def improved(self, best: _Version) -> _Version | None:
+        """The version that loses least after one change, or else after two; None if none loses less."""
+        starts, self.rejected = [best], []
+        for start in islice(starts, STARTS):
+            least = best
+            for other in self._safe_changes(start):
+                if other is None:
+                    if least is not best and len(start.lost) > MANY:  # where much is lost, take whatever helps
+                        break
+                elif other.losses < least.losses:
+                    least = other
+                    if not other.lost:
+                        break
+                elif start is best and len(other.lost) <= len(best.lost):
+                    starts.append(other)
+            if least is not best:
+                return least
+        return None
+
+    def refusal(self, best: _Version) -> str:
+        """Why what is still lost has no safe fix; empty if nothing is lost."""
+        lost = [write for write in best.run.verdict.writes if not write.survives]
+        if not lost:
+            return ""
+        if wiping_lines(best.run):
+            return "New-Item -Force deletes the contents of the existing key, and a fix would make that permanent"
+        if self.effort <= 0:
+            return "the search reached its limit"
+        if self.rejected:
+            return "; ".join(list(dict.fromkeys(self.rejected))[:2])
+        if any(write.fate is Fate.UNPROTECTED and write.doubt for write in lost):
+            return "the key may be misspelled, so the change is not copied to other nodes"
+        if all(write.fate is Fate.REJECTED for write in lost):
+            return "the command fails, wherever it runs"
+        return "neither another position, another node nor removing the checkpoint for the edit keeps the change"
+
+    def _safe_changes(self, start: _Version) -> Iterator[_Version | None]:
+        for candidate in Candidates(start.run, self.shell):
+            if self.effort <= 0:
+                return
+            if candidate is None:
+                yield None
+            elif candidate.text not in self.seen:
+                old, new = start.run.text.split("\n"), candidate.text.split("\n")
+                if barrier := candidate.barrier or spoiled_layout(old, new):
+                    self.rejected += [barrier] if candidate.other or not self.rejected else []
+                    continue
+                self.seen.add(candidate.text)
+                run = self._run(candidate.text, self.base)
+                if run is None:
+                    continue
+                summary = (*start.summary, _summary(candidate, start.origins))
+                version = _Version(run, [start.origins[at] for at in _origins(old, new, candidate.lines[0])], summary)
+                harm = self._harm(start.run, run, candidate)
+                if not harm:
+                    yield version
+                elif version.losses < start.losses:
+                    self.rejected.insert(0, harm)
+
+    def _run(self, text: str | None, base: Baseline) -> Run | None:
+        self.effort -= len(self.base.verdict.history)
+        if text is None:
+            return None
+        try:
+            scenario = self.rehearse(text)
+        except ScenarioError:
+            return None
+        with recording() as records:
+            verdict = base.trial(scenario).verdict
+        return Run(text, verdict, effects_of(scenario, verdict, records), self.shell != "prose")
+
+    def _harm(self, old: Run, new: Run, candidate: Candidate) -> str:
+        """Why a change is unsafe; empty if it is safe."""
+        trial = Trial(old.verdict, new.verdict)
+        if found := difference(old, new, reads=not candidate.repair):
+            return found
+        if trial.down or trial.wipes or trial.more_refused or trial.more_unresolved:
+            return "a command would fail or could not be analyzed, or a resource would stay offline"
+        if self.shell != "powershell" or candidate.repair:
+            return ""
+        # A dry run stops nothing, so a loop that waits for the stop would go on until the interpreter's limit.
+        until = max((each.at for each in old.effects), default=0) + DRY_RUN_MARGIN
+        bounded = Baseline(self.base.verdict, self.base.taken, self.base.policy, until)
+        before, after = (self._run(as_dry_run(each.text), bounded) for each in (old, new))
+        if before is not None and (after is None or changes_in(after) != changes_in(before)):
+            return "a dry run with -WhatIf would change something else"
+        return ""
 
 
-def _follows(found: Verdict, first: Verdict) -> bool:
-    """Whether nothing is passed over but what was in the user's own text, whatever its number."""
-    return not leaves_more_unresolved(found, first)
+def _shell(scenario: Scenario, rehearse: Rehearse) -> str:
+    """As `shell_of`, but also for a script file that is only a list of commands, and so runs without a shell."""
+    if any(isinstance(step.act, Script) for step in scenario.steps):
+        return shell_of(scenario)
+    try:  # only the file's extension can give both of these to the same shell
+        shells = {shell_of(rehearse(probe)) for probe in ("$probe = 1\n", "set PROBE=1\n")}
+    except ScenarioError:
+        return "prose"
+    return shells.pop() if len(shells) == 1 else "prose"
 
 
-def _ends_as(found: Verdict, first: Verdict) -> bool:
-    """Whether everything that is online after the user's own text is online after this one."""
-    return all(
-        found.resources.get(name, {}).get("state") == "Online"
-        for name, state in first.resources.items()
-        if state["state"] == "Online"
-    )
+def _origins(old: Sequence[str], new: Sequence[str], changed: int) -> list[int]:
+    """For each new line, the old line that it was; `changed` for a line that was added."""
+    before, after = ([re.sub(r"[\d\s]", "", line) for line in lines] for lines in (old, new))
+    found: dict[int, int] = {}
+    for tag, first, end, start, stop in SequenceMatcher(None, before, after, autojunk=False).get_opcodes():
+        if tag == "equal" or (tag == "replace" and end - first == stop - start):
+            found.update(zip(range(start, stop), range(first, end), strict=True))
+    left = sorted(set(range(len(old))) - set(found.values()))
+    for at, line in enumerate(after):
+        if at not in found:
+            found[at] = next((each for each in left if before[each] == line), changed)
+            left = [each for each in left if each != found[at] or before[each] != line]
+    return [found[at] for at in range(len(new))]
 
 
-def _works_as(found: Verdict, first: Verdict) -> bool:
-    """Whether no more commands are refused than of the user's own text."""
-    return len(found.monitor.refused) <= len(first.monitor.refused)
+def _summary(candidate: Candidate, origins: Sequence[int]) -> str:
+    lines, other = (_numbered([origins[at] + 1 for at in each]) for each in (candidate.lines, candidate.other))
+    return candidate.summary.replace("{lines}", lines).replace("{other}", other)
 
 
-def _gone(verdict: Verdict) -> list[int]:
-    """The lines whose writes do not survive."""
-    lines = {_line(write) for write in verdict.writes if not write.survives}
-    return sorted(line for line in lines if line)
-
-
-def _line(write: WriteVerdict) -> int:
-    """The procedure's line that made the write; 0 if there is none."""
-    return 0 if write.location is None else write.location.main_line
-
-
-def _line_of(verdict: Verdict, command: events.Command) -> int:
-    """The procedure's line of a command; 0 if there is none."""
-    location = verdict.monitor.locations.get(command.id)
-    return 0 if location is None else location.main_line
-
-
-def _makes(found: Verdict, first: Verdict) -> bool:
-    """Whether it makes the same changes; where an error had ended the user's text, also those behind it."""
-    wanted, made = _changes(first), _changes(found)
-    cut = len(found.passed_over) < len(first.passed_over)
-    return made == wanted or (cut and wanted - _changes(first, rejected=True) <= made)
-
-
-def _changes(verdict: Verdict, *, rejected: bool = False) -> set[tuple[str, str | None, str, object]]:
-    """What the text changes, whatever becomes of it and wherever it is made; `rejected`: what was refused alone."""
-    writes = (event for event in verdict.history if isinstance(event, events.Write))
-    made = (event for event in writes if event.rejected or not rejected)
-    return {(str(event.key).lower(), event.value, str(event.change), event.data) for event in made}
-
-
-KEEPS = (_makes, _follows, _ends_as, _works_as)
-"""What a corrected text has in common with the user's own."""
-
-
-def _candidates(text: str, verdict: Verdict, shell: str) -> Iterator[str | None]:
-    """The text with its lost lines elsewhere: all together, and then each by itself; None after each of these."""
-    procedure = Procedure(text, shell)
-    slips = {_line(write) for write in verdict.writes if write.fate is Fate.UNPROTECTED and write.doubt}
-    gone = [line - 1 for line in _gone(verdict) if line <= len(procedure.lines) and line not in slips]
-    if not gone:
-        return
-    before, later = _around(procedure, verdict)
-    yield from _unless_there(procedure, verdict)
-    yield from _listed_again(procedure, gone, verdict)
-    for group in dict.fromkeys((tuple(gone), *((line,) for line in gone))):
-        yield from _rearranged(procedure, group, before, later, verdict.begin.nodes)
-        yield from _elsewhere(procedure, group, verdict)
-        yield None
-    yield from _anew(procedure, gone, verdict)
-    for line in later:  # the service reads it at its next start, and not at this one
-        yield from procedure.behind(gone, line)
-
-
-def _around(procedure: Procedure, verdict: Verdict) -> tuple[list[int], list[int]]:
-    """The lines that do something before the first lost write, the nearest first, and those behind the last."""
-    writing = {_line(write) - 1 for write in verdict.writes}
-    lost = {write.id for write in verdict.writes if not write.survives}
-    typed: list[int] = []
-    later: list[int] = []
-    at = 0
-    for event in verdict.history:
-        if isinstance(event, events.Write) and event.write in lost:
-            typed, later = typed or later, []
-        elif isinstance(event, events.Command) and event.by == events.OPERATOR:
-            at = _line_of(verdict, event) or procedure.typed_in(event.text, at)
-            if 0 < at <= len(procedure.lines):
-                later.append(at - 1)
-    found = []
-    for lines in (reversed(typed), later):
-        called = (number for line in lines if line not in writing for number in (*procedure.callers(line), line))
-        found.append(list(dict.fromkeys(called)))
-    return found[0], found[1]
-
-
-def _rearranged(
-    procedure: Procedure, gone: Sequence[int], before: Sequence[int], later: Sequence[int], nodes: Sequence[str]
-) -> Iterator[str]:
-    """The lost steps before what was typed before them, the nearest first; or that behind them."""
-    for line in gone:
-        apart = procedure.within_line(line)
-        if apart is not None:
-            yield apart
-    called = [number for line in gone for number in (procedure.callers(line) or [line])]
-    for lines in dict.fromkeys((tuple(called), tuple(gone))):
-        for line in before:
-            if line in gone:
-                continue
-            node, moving = procedure.where(lines, line, nodes), procedure
-            if node is not None:
-                there = procedure.instead({number: sent(procedure.lines[number], (node,)) for number in lines})
-                moving = Procedure(there, procedure.shell)
-            text = moving.before(lines, line)
-            if text is not None:
-                yield text
-    if (patient := procedure.waiting()) != procedure.instead({}):
-        yield patient
-    for line in later[1:]:  # the checkpoint added before the failover, and not after it
-        sooner = procedure.before([line], later[0])
-        if sooner is not None:
-            yield sooner
-    for line in before:
-        if line not in gone:
-            yield from procedure.behind([line], gone[-1], gone)
-
-
-def _unless_there(procedure: Procedure, verdict: Verdict) -> Iterator[str]:
-    """A key that is made only if it is not there: else PowerShell's error may end the script."""
-    for write in verdict.writes:
-        line = _line(write) - 1
-        found = _NEW_KEY.match(procedure.lines[line]) if 0 <= line < len(procedure.lines) else None
-        if write.fate is Fate.REJECTED and found is not None:
-            yield procedure.instead({line: f"{found[1]}if (-not (Test-Path {found[3]})) {{ {found[2]} }}"})
-
-
-def _listed_again(procedure: Procedure, gone: Sequence[int], verdict: Verdict) -> Iterator[str]:
-    """The checkpoint added again behind the lost steps, where the text takes it away and leaves it so (KB 912397)."""
-    made = verdict.reading.writes
-    lost = [made[write.id] for write in verdict.writes if write.fate is Fate.UNPROTECTED]
-    for span in verdict.reading.spans:
-        if any(
-            span.last is not None and span.last < index and span.physical.covers(event.key) for index, event in lost
-        ):
-            text = procedure.framed(gone, None, _tool(procedure, verdict).add(span.resource, span.key))
-            if text is not None:
-                yield text
-
-
-def _anew(procedure: Procedure, gone: Sequence[int], verdict: Verdict) -> Iterator[str]:
-    """The checkpoint taken away before the lost steps, and added again behind them: for a renamed key also as that."""
-    made = verdict.reading.writes
-    lost = [made[write.id][1] for write in verdict.writes if not write.survives]
-    spans = [span for write in lost for span in verdict.reading.covering(write.key)]
-    typed = {write.command for write in lost}
-    beside = {write.key for _, write in made.values() if write.command in typed}
-    bare = {key for key in beside if not verdict.reading.covering(key)}
-    renamed = sorted((key for key in bare if not any(key is not each and each.covers(key) for each in bare)), key=str)
-    tool = _tool(procedure, verdict)
-    for resource, key in dict.fromkeys((span.resource, span.key) for span in spans):
-        remove = tool.remove(resource, key, asks=False)
-        again = tool.add(resource, key)
-        ways: list[tuple[str, ...]] = [(again,)]
-        if any(event.change is Change.DELETE and event.key.covers(physical(key)) for event in lost):
-            there = tuple(tool.add(resource, each) for each in renamed)
-            ways += [there, (again, *there), ()] if there else [()]
-        yield from filter(None, (procedure.framed(gone, remove, *way) for way in ways))
-
-
-def _tool(procedure: Procedure, verdict: Verdict) -> Tool:
-    return Tool.of("\n".join(procedure.lines), verdict.begin.profile, batch=procedure.shell == "cmd")
-
-
-def _elsewhere(procedure: Procedure, gone: Sequence[int], verdict: Verdict) -> Iterator[str]:
-    """The lost lines typed on another node, or on all."""
-    nodes, lines = verdict.begin.nodes, procedure.lines
-    acting = {_line_of(verdict, event) - 1 for event in verdict.history if isinstance(event, events.Command)}
-    together = session(lines, gone[-1])
-    for node in nodes if together else ():
-        ways = ((number, named_instead(lines[number], nodes)) for number in together)
-        typed = {number: next((line for line in way if named(line, nodes) == node), None) for number, way in ways}
-        if all(typed.values()):
-            yield procedure.instead(typed)
-    near = range(max(0, gone[-1] - NEAR), gone[-1] + 1)
-    done = procedure.prose and any(is_done(lines[number]) for number in near)
-    for number in () if done else reversed(near):
-        if number in gone or not (number in acting or is_shown(lines, number)):
-            yield from (procedure.instead({number: line}) for line in named_instead(lines[number], nodes))
-    for number, line in enumerate(lines[: gone[-1] + 1]):
-        listed = with_all(line, nodes)
-        if listed is not None:
-            yield procedure.instead({number: listed})
-    alone = any(write.fate is Fate.UNPROTECTED for write in verdict.writes)
-    for there in (nodes, *((node,) for node in nodes)) if alone else (*((node,) for node in nodes), nodes):
-        made = {line: sent(lines[line], there) for line in gone if not procedure.is_sent(line)}
-        if made and all(each is not None for each in made.values()):
-            besides = (
-                procedure.framed(gone[-1:], None, str(made[gone[-1]]).strip()) if done else procedure.instead(made)
-            )
-            if besides is not None:
-                yield besides
-        outer = [procedure.outermost(line) for line in gone if procedure.is_sent(line)]
-        again = [sent(lines[line].strip(), there) for line in gone if procedure.is_sent(line)]
-        if outer and all(again):
-            yield "\n".join([*lines[: outer[0]], *(each for each in again if each), *lines[outer[0] :]])
+def _numbered(numbers: Sequence[int]) -> str:
+    """`line 3`, `lines 3-5, 8`."""
+    known = sorted(set(numbers))
+    firsts, lasts = ([each for each in known if each + side not in known] for side in (-1, 1))
+    spans = (str(first) if first == last else f"{first}-{last}" for first, last in zip(firsts, lasts, strict=True))
+    return f"line{'s' * (len(known) > 1)} {', '.join(spans)}"

@@ -11,38 +11,27 @@ _KEY = re.compile(r"(?<=[\s\"])(?:\\\\[^\\\s]+\\)?((?:HKLM|HKEY_LOCAL_MACHINE)\\
 """How a key begins, which may be in a variable."""
 
 _REG = re.compile(r"(?<![\w-])reg(?:\.exe)?\s+(?:add|delete)\s", re.IGNORECASE)
-_CMDLET = re.compile(r"(?<![\w$.-])(?:[A-Z][a-z]+-[A-Z]\w+|sp|rp|ni)\s", re.IGNORECASE)
+_CONDITION = re.compile(r"\s*@?(?:if|for|foreach)\b", re.IGNORECASE)
 REMOTE = re.compile(r"\b(?:Invoke-Command|icm|New-PSSession)\b", re.IGNORECASE)
 """What has a command run on another machine."""
-
-_ALWAYS = ("_", "true", "false", "null", "args", "env", "using")
-"""Variables that every machine has."""
 
 _DONE = re.compile(
     r"\balready\b|\b(?:have|has|had)\s+(?:\w+\s+)?(?:done|set|changed|typed|run|made|entered|put)\b", re.IGNORECASE
 )
 
 
-def sent(line: str, nodes: Sequence[str]) -> str | None:
-    """A command, typed on these nodes: `reg` reaches their registries, a cmdlet is sent there; None: it cannot be."""
+def reg_sent(line: str, nodes: Sequence[str]) -> str | None:
+    """A `reg` command for the registries of these nodes, one line for each; None if the line has none."""
     program, prompt = _REG.search(line), PROMPT.match(line)
-    start = prompt.end() if prompt is not None else len(line) - len(line.lstrip())
-    if program is not None:
-        named = _KEY.search(line, program.end())
-        if named is None:
-            return None
-        before, after = line[: named.start()], line[named.end() :]
-        lines = [rf"{before}\\{node}\{named[1]}{after}" for node in nodes]
-        if program.start() > start and "|" not in line:  # what stands before it is said once
-            lines[1:] = [" " * program.start() + each[program.start() :] for each in lines[1:]]
-        return "\n".join(lines)
-    found = _CMDLET.search(line)
-    if found is None or REMOTE.search(line):
+    key = None if program is None else _KEY.search(line, program.end())
+    if program is None or key is None:
         return None
-    command = re.sub(
-        r"\$(\w+)(?!:)\b", lambda name: name[0] if name[1].lower() in _ALWAYS else f"$using:{name[1]}", line[start:]
-    )
-    return f"{line[:start]}Invoke-Command -ComputerName {', '.join(nodes)} {{ {command.strip()} }}"
+    start = prompt.end() if prompt is not None else len(line) - len(line.lstrip())
+    before, after = line[: key.start()], line[key.end() :]
+    lines = [rf"{before}\\{node}\{key[1]}{after}" for node in nodes]
+    if program.start() > start and "|" not in line and not _CONDITION.match(line):  # the step's text is said once
+        lines[1:] = [" " * program.start() + each[program.start() :] for each in lines[1:]]
+    return "\n".join(lines)
 
 
 def _one_of(nodes: Sequence[str]) -> str:
@@ -55,32 +44,10 @@ def named(line: str, nodes: Sequence[str]) -> str | None:
     return None if found is None else found[0]
 
 
-def session(lines: Sequence[str], number: int) -> list[int]:
-    """The lines that were typed in the same session on another node as this one, and what opened it."""
-    prompt = PROMPT.match(lines[number])
-    node = None if prompt is None else prompt["node"]
-    if not node:
-        return []
-    opens = re.compile(rf"\b(?:Enter-PSSession|etsn)\b.*(?<![\w-]){re.escape(node)}\s*\Z", re.IGNORECASE)
-    prompts = ((at, PROMPT.match(line)) for at, line in enumerate(lines))
-    return [at for at, found in prompts if (found is not None and found["node"] == node) or opens.search(lines[at])]
-
-
 def placed(line: str, nodes: Sequence[str]) -> str | None:
     """The node on which a sentence has what follows it done: `On NODE1:`, `Log on to NODE1`."""
     found = re.match(rf"\W*(?:(?:log\s?on|connect|rdp|ssh|go)\s+to|on)\s+({_one_of(nodes)})\b", line, re.IGNORECASE)
     return None if found is None else found[1]
-
-
-_HURRIES = re.compile(r"\s+-(?:Wait(?::|\s+)\d+|NoWait)\b", re.IGNORECASE)
-_AT_ONCE = re.compile(
-    r"(\bcluster(?:\.exe)?\s.*?\s/(?:move(?:to)?|online|offline)\b(?::\S+)?)(?:\s+/wait(?::\d+)?)?", re.IGNORECASE
-)
-
-
-def waiting(line: str) -> str:
-    """A line whose commands of the cluster wait until what they do is done: cmdlets do so by themselves."""
-    return _AT_ONCE.sub(r"\1 /wait", _HURRIES.sub("", line))
 
 
 def is_done(line: str) -> bool:

@@ -39,8 +39,8 @@ _CODE = re.compile(
 _ENDS = re.compile(r"[.:;!?)]\W*\Z|\breg(?:\.exe)?\s+\w+\s+\W*HK|\b[A-Z][a-z]+-[A-Z]\w+\s|\bcluster(?:\.exe)?\s.*/")
 """What ends a sentence, or is a command and has no further line."""
 
-_PRINTS = re.compile(r"\s*(?:echo|Write-(?:Host|Output|Verbose))\s+[\"']?\w+ing\b", re.IGNORECASE)
-_REMARK = re.compile(rf"\s*(?:#(?!requires|region|endregion)|rem\b|::)|{_PRINTS.pattern}", re.IGNORECASE)
+PRINTS = re.compile(r"\s*(?:echo|Write-(?:Host|Output|Verbose))\s+[\"']?\w+ing\b", re.IGNORECASE)
+_REMARK = re.compile(rf"\s*(?:#(?!requires|region|endregion)|rem\b|::)|{PRINTS.pattern}", re.IGNORECASE)
 """What says what the next line does; one that prints it says so in such words: `echo Stopping the relay`."""
 
 _GOES_ON = re.compile(r"\s*(?:else|elseif|catch|finally|until|while)\b", re.IGNORECASE)
@@ -126,7 +126,7 @@ def _code(lines: Sequence[str], first: int, after: int) -> Block:
             remarked.append(len(parts))
         parts.append(Part(begun, end, blocks))
         at = end
-    if len(remarked) == 1 and (remarked == [0] or _PRINTS.match(_bare(lines[parts[remarked[0]].first]))):
+    if len(remarked) == 1 and (remarked == [0] or PRINTS.match(_bare(lines[parts[remarked[0]].first]))):
         place = remarked[0]  # it is about all that follows
         head = parts[place]
         at = next(at for at in range(head.first, head.after) if not _REMARK.match(_bare(lines[at])))

@@ -10,15 +10,13 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import pairwise
+from typing import NamedTuple
 
-from failsim.scenario.elsewhere import REMOTE, named, placed, waiting
+from failsim.scenario.elsewhere import REMOTE, named, placed
 from failsim.scenario.not_here import PROMPT
-from failsim.scenario.outline import NUMBER, ORDER, TIME, Block, Part, around, is_marked, outline, within
+from failsim.scenario.outline import NUMBER, ORDER, PRINTS, TIME, Block, Part, around, is_marked, outline, within
 from failsim.scenario.prose.lines import MARK
 from failsim.scenario.prose.page import page_of
-
-FURTHER = 12
-"""So many parts further down something may go."""
 
 _OPENS = re.compile(
     r"\b(?:regedit|registry\s+editor|navigate|browse|go\s+to|expand|log\s?(?:on|in)|connect|rdp|ssh"
@@ -27,21 +25,12 @@ _OPENS = re.compile(
 )
 """What leads to where something is typed."""
 
-_LOOKS = re.compile(
-    r"\breg(?:\.exe)?\s+(?:export|save|query|copy)\b|\bGet-ItemProperty(?:Value)?\b"
-    r"|\b(?:export|back\s?up|save|note|write\s+down|screenshot)\b.*\b(?:key|registry|values?|settings?|HK(?:LM|EY_\w+))\b",
-    re.IGNORECASE,
-)
-"""What looks at a registry, or saves it, before it is changed."""
-
 _SETS = re.compile(r"\s*(?:#.*\n\s*)*(?:set\s+\"?)?(\$?\w+)\s*=(?:[^\n]*|\s*@['\"]\n.*)\Z", re.IGNORECASE | re.DOTALL)
 """A statement that sets a variable, and nothing else."""
 
 _GOES = re.compile(r"(?:\b(?:cd|sl|pushd)|(?:Set|Push)-Location)\s+(?:-\w+\s+)?[\"']?(?:HKLM:|\$)", re.IGNORECASE)
 _COMES_BACK = re.compile(r"\s*(?:popd|Pop-Location)\s*\Z", re.IGNORECASE)
 """What goes to a key, from where the paths below it count, and what leaves it."""
-
-_FILE = re.compile(r"[\w.%$~-]+\.(?:reg|hiv|txt|csv|json|xml)\b", re.IGNORECASE)
 
 _KEY = re.compile(r"\bnew-item\s+(?:-(?:literal)?path\s+)?[\"']?([^\"'\s|}]+)")
 """A key that is made, in small letters."""
@@ -56,8 +45,19 @@ _EDITS = re.compile(
     r"\breg(?:\.exe)?\s+(?:add|delete|import)\b|\b(?:Set|New|Remove|Clear)-Item(?:Property)?\b", re.IGNORECASE
 )
 
+_HAS_COMMAND = re.compile(r"[^`]*`(?:reg\b|\w+-\w+)[^`]* [^`]*`[^`]*", re.IGNORECASE)
+"""A table row with one command in it."""
+
 Item = tuple[int, list[str]]
 """A part of a block by its place there (-1: it is new), and its lines."""
+
+
+class Move(NamedTuple):
+    """A text in which the lines `moved` now stand above the lines `passed`; both as they were numbered before."""
+
+    text: str
+    moved: tuple[int, ...]
+    passed: tuple[int, ...]
 
 
 class Procedure:
@@ -68,56 +68,53 @@ class Procedure:
         self.lines = text.split("\n")
         self.shell = shell
         self.prose = shell == "prose"
-        self.root = page_of(text).outline if self.prose else outline(self.lines, prose=False)
+        self.root = (
+            page_of(text).outline if self.prose else outline([_as_statement(line) for line in self.lines], prose=False)
+        )
 
     def instead(self, made: Mapping[int, str | None]) -> str:
         """The text with other lines in place of some; None: it stays."""
         return "\n".join(made.get(number) or line for number, line in enumerate(self.lines))
 
-    def before(self, moving: Sequence[int], to: int) -> str | None:
+    def before(self, moving: Sequence[int], to: int) -> Move | None:
         """The text with the parts of these lines before that of another; None: they cannot go there."""
         found = self._apart([line for line in moving if line > to], to)
         if found is None:
             return None
         block, parts, there = found
+        if there and not self.prose and PRINTS.match(self.lines[block[there - 1].after - 1]):
+            there -= 1  # the message that announces the stop stays with it
         taken = _with_same(block, {place for part in parts for place in self._led_to(block, part, there)})
         if there in taken or any(block[place].stays for place in taken):
             return None
         if any(block[place].waits and place - 1 not in taken for place in taken):
             return None
-        return self._moved(block, taken, there)
+        passed = [place for place in range(there, taken[-1]) if place not in taken]
+        moved, above = (
+            tuple(n for at in places for n in range(block[at].first, block[at].after)) for places in (taken, passed)
+        )
+        return Move(self._moved(block, taken, there), moved, above)
 
-    def behind(self, moving: Sequence[int], to: int, past: Collection[int] | None = None) -> Iterator[str]:
-        """The text with the parts of these lines behind that of another, and then further and further down.
-
-        `past`: the lines of what alone may stand between them, since the rest may need what is to move; None: anything.
-        """
-        found = self._apart([line for line in moving if line < to], to)
-        if found is None:
-            return
-        block, parts, there = found
-        parts = _with_same(block, parts)
-        for part in parts:  # what waits for it goes along
-            if part + 1 < len(block) and block[part + 1].waits and part + 1 not in parts:
-                parts.append(part + 1)
-        between = set() if past is None else set(range(parts[0], there)) - {_place(block, line) for line in past}
-        if there in parts or not between <= set(parts) or any(block[place].stays for place in parts):
-            return
-        for place in range(there + 1, min(there + FURTHER, len(block)) + 1):
-            if place == len(block) or not (block[place].waits or block[place].same):
-                yield self._moved(block, sorted(parts), place)
+    def span(self, lines: Sequence[int]) -> range | None:
+        """The lines of the statements that hold these, in their smallest common block; None if there are none."""
+        block = around(self.root, lines)
+        places = sorted(_place(block, line) for line in lines)
+        return None if places[0] < 0 else range(block[places[0]].first, block[places[-1]].after)
 
     def framed(self, lines: Sequence[int], first: str | None, *last: str) -> str | None:
         """The text with a command before the parts of these lines, and some behind them; None: there is no way."""
         block = around(self.root, lines)
-        places = sorted(_place(block, line) for line in lines)
+        places = _with_same(block, [_place(block, line) for line in lines])
         if places[0] < 0:
             return None
+        if _is_row(self.lines[block[places[0]].first]) and self._like(self.lines[block[places[0]].first], "") is None:
+            places = self._whole_table(block, places)
         items = self._items(block)
         gaps = self._gaps(block)
         behind = [(command, places[-1] + 1, places[-1]) for command in reversed(last)]
         for command, at, beside in (*behind, *([] if first is None else [(first, places[0], places[0])])):
-            made = self._like(self.lines[block[beside].first], command)
+            line = self.lines[block[beside].first]
+            made = self._like(line, command) or (self._beside_table(command, block[beside], below=at > beside))
             if made is None:
                 return None
             items.insert(at, (-1, [made]))
@@ -135,10 +132,6 @@ class Procedure:
         said = [node for line in passed if (node := placed(line[_mark_end(line) :], nodes)) is not None]
         return said[-1] if said and not any(named(line, nodes) for line in own) else None
 
-    def typed_in(self, command: str, after: int) -> int:
-        """The line, from 1, in which a command stands as it was typed, the next one behind that line; 0: in none."""
-        return next((number for number, line in enumerate(self.lines, 1) if number > after and command in line), 0)
-
     def within_line(self, line: int) -> str | None:
         """The text with what a line does to a registry before all else that it does; None: it does one thing."""
         pieces = _BETWEEN.split(self.lines[line].strip())
@@ -149,10 +142,6 @@ class Procedure:
         pieces[::2] = order
         made = _indent(self.lines[line]) + "".join(pieces)
         return "\n".join([*self.lines[:line], made, *self.lines[line + 1 :]])
-
-    def waiting(self) -> str:
-        """The text with each command of the cluster waiting until what it does is done."""
-        return "\n".join(map(waiting, self.lines))
 
     def callers(self, line: int) -> list[int]:
         """Where the function is called in which a line stands."""
@@ -171,10 +160,6 @@ class Procedure:
         """Whether a line runs on another machine already: from there nobody reaches a third."""
         return any(REMOTE.search(self.lines[part.first]) for part in within(self.root, line)[:-1])
 
-    def outermost(self, line: int) -> int:
-        """The line in which the largest part begins that holds it."""
-        return within(self.root, line)[0].first
-
     # --- how it is done
 
     def _apart(self, moving: Sequence[int], to: int) -> tuple[Block, list[int], int] | None:
@@ -186,7 +171,7 @@ class Procedure:
         return None if there in parts or -1 in (there, *parts) else (block, parts, there)
 
     def _led_to(self, block: Block, part: int, there: int) -> Iterator[int]:
-        """A part, and what must stay with it: what leads to it and back, sets its variables, or saves what was."""
+        """A part, and what must stay with it: what leads to it and back, or sets its variables."""
         yield part
         told, near = "\n".join(self._of(block[part])), True
         for place in reversed(range(there + 1, part)):
@@ -194,15 +179,29 @@ class Procedure:
             sets = _SETS.match(above)
             near = near and self.prose and _OPENS.search(above) is not None
             made = {
-                *_FILE.findall(above.lower()),
                 *_KEY.findall(above.lower()),
                 *([sets[1].lower()] if sets is not None else []),
             }
-            if near or _LOOKS.search(above) or _GOES.search(above) or any(each in told.lower() for each in made):
+            if near or _GOES.search(above) or any(each in told.lower() for each in made):
                 told += above
                 yield place
         if _GOES.search(told) and part + 1 < len(block) and _COMES_BACK.match(self.lines[block[part + 1].first]):
             yield part + 1
+
+    def _beside_table(self, command: str, row: Part, *, below: bool) -> str | None:
+        """A command above or below a table, with a blank line between them; None if the part is no row."""
+        if "|" not in self.lines[row.first]:
+            return None
+        return f"\n{command}" if below else f"{command}\n"
+
+    def _whole_table(self, block: Block, places: Sequence[int]) -> list[int]:
+        """The places of the line that introduces a table, and of its last row."""
+        first, last = places[0], places[-1]
+        while first and _is_row(self.lines[block[first - 1].first]):
+            first -= 1
+        while last + 1 < len(block) and _is_row(self.lines[block[last + 1].first]):
+            last += 1
+        return [first - (first > 0 and self.lines[block[first - 1].after - 1].rstrip().endswith(":")), last]
 
     def _of(self, part: Part) -> list[str]:
         return self.lines[part.first : part.after]
@@ -264,11 +263,20 @@ class Procedure:
         prompt = PROMPT.match(line)
         if prompt is not None:
             return prompt[0] + command
+        if self.prose and (_is_row(line) or (is_marked(line) and line.count("|") > 1)):
+            return re.sub(r"`[^`]* [^`]*`", lambda _: f"`{command}`", line) if _HAS_COMMAND.fullmatch(line) else None
         if not self.prose or not is_marked(line):
             return _indent(line) + command
-        if line.count("|") > 1:
-            return re.sub(r"`[^`]*`", lambda _: f"`{command}`", line) if line.count("`") == 2 else None
         return line[: _mark_end(line)] + command
+
+
+def _as_statement(line: str) -> str:
+    """A line for the outline, in which a message is a statement of its own: it does not move with an edit."""
+    return f"print {line}" if PRINTS.match(line) else line
+
+
+def _is_row(line: str) -> bool:
+    return line.lstrip().startswith("|")
 
 
 def _mark_end(line: str) -> int:

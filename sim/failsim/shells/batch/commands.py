@@ -9,6 +9,7 @@ import re
 from collections.abc import Callable
 
 from failsim.history.account import Entry, Status
+from failsim.shells import tracing
 from failsim.shells.batch import arithmetic, doubt, expanding, loops, marks, variables
 from failsim.shells.batch.filters import missing
 from failsim.shells.batch.parsing import BLANK, DRIVE, If, Plain, Test, label_of
@@ -37,6 +38,8 @@ Inner = Callable[[Shell, str, int], "Ask | None"]
 def run(shell: Shell, text: str, node: Plain) -> Ask | None:
     """Run one command, whose text has all its variables."""
     text = text.lstrip(f"{BLANK}@")
+    name = re.split(r"[\s.:/(]", text, maxsplit=1)[0]
+    tracing.ran(name, shell.node, lambda: (marks.shown(text), shell.out))
     asked = _run(shell, text, node) if text.strip() else None
     if shell.current is not None:
         shell.without_effect(harmless=not doubt.alters(shell, text.strip()))

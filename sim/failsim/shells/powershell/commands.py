@@ -9,6 +9,7 @@ from itertools import pairwise
 from typing import Any
 
 from failsim.scenario.cmdlets import ALIASES
+from failsim.shells import tracing
 from failsim.shells.powershell import changes, doubt, evaluated, files, functions, launching, programs, tracking
 from failsim.shells.powershell.binding import COMMON, arguments, bind
 from failsim.shells.powershell.cmdlets import (
@@ -31,6 +32,7 @@ from failsim.shells.powershell.values import (
     Trouble,
     Unclear,
     Unknown,
+    shown,
     text_of,
 )
 
@@ -106,6 +108,9 @@ def _set_variables(shell: Shell, stage: Stage) -> None:
 def take(shell: Shell, stage: Stage, item: Any) -> None:
     """An object comes to a command; NOTHING: it is the first one, and runs by itself."""
     stage.took = True
+    if stage.does != "function":
+        name = text_of(stage.call.name) if stage.does == "program" else stage.does
+        tracing.ran(name, shell.node, lambda: _traced(shell, stage, item))
     is_cmdlet = stage.does not in ("function", "program")
     if (is_cmdlet and changes.must_prove(stage.does)) or (stage.does == "program" and item is NOTHING):
         tracking.expect_proof(shell, stage)
@@ -121,6 +126,12 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
             del shell.frames[count:]
             unknown = unclear.value
     doubt.depends(shell, stage, unknown, item)
+
+
+def _traced(shell: Shell, stage: Stage, item: Any) -> list[str]:
+    """The arguments and the pipeline input of a command, for the trace."""
+    given = [*((name, value) for _, name, value, _ in arguments(shell, stage.call)), ("", item)]
+    return [f"{name}={shown(value)}" for name, value in given]
 
 
 def go_on(shell: Shell, then: Then) -> None:

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.machine import Clock
+from failsim.shells import tracing
 from failsim.shells.powershell import clusters, members, methods, operators, process, statics, validating, values
 from failsim.shells.powershell.automatic import is_the_shells
 from failsim.shells.powershell.compiling import Code, Parameter
@@ -264,6 +265,7 @@ def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> No
     depth, source = len(frame.values), frame.code.whole.source
     evidence, point = shell.evidence_of(source), source.inventory.point(METHOD, frame.code.offsets[frame.at - 1])
     running = len(shell.frames)
+    tracing.ran(f".{values.shown(name)}", shell.node, lambda: map(values.shown, given))
     try:
         methods.method(shell, frame, of, values.text_of(name), given, static, text)
     except Unclear as unclear:

@@ -186,6 +186,7 @@ def apart(shell: Shell) -> Scope:
         for name, value in outer.variables.items():
             scope.variables.setdefault(f"using:{name}", copied(value, {}))
         outer = outer.outer
+    scope.variables.setdefault("using:whatifpreference", False)  # every session has it, though no script has set it
     return scope
 
 

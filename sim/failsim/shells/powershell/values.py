@@ -838,3 +838,11 @@ def is_of(value: Any, name: str) -> bool:
     if full == "system.exception":
         return isinstance(value, Thing) and value.kind.endswith("Exception")
     return full_name(value).lower() == full or type_name(value).lower() == full.rpartition(".")[2]
+
+
+def shown(value: Any) -> str:
+    """Any value as a text, for comparing two runs; `?` if it is not known."""
+    try:
+        return "?" if type(value) is Unknown else text_of(value)
+    except (Unclear, Trouble):
+        return "?"
