@@ -139,7 +139,6 @@ MISTAKES = {
     r"reg import \\files\changes\port.reg": r"x.txt:1:1: no file '\\files\changes\port.reg' beside the runbook",
     "": "x.txt:1:1: the file is empty; ",
     "rem nothing": "x.txt:1:1: has no command; ",
-    "rem nothing": "x.txt:1:1: has no command; ",
 }
 
 
