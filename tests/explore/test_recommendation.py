@@ -9,7 +9,7 @@ from pathlib import Path
 import failsim
 import pytest
 from click.testing import CliRunner
-from failsim.cli.rehearsing import runbook
+from failsim.cli.rehearsing import recommendation, runbook
 from failsim.explore.corrected import correction
 from failsim.explore.packed import pack_scenario, unpack_scenario
 from failsim.explore.trial import baseline
@@ -17,7 +17,6 @@ from failsim.history.verdict import Fate
 from failsim.judge.machine_keys import is_machine_wide
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath
-from failsim.report.runbook import recommendation
 from failsim.report.terminal import command, console
 from failsim.scenario.model import Scenario
 from msgspec.structs import replace

@@ -32,7 +32,7 @@ from failsim.judge.verdict import Verdict
 from failsim.report.check import show_check, show_disturbed
 from failsim.report.findings import Finding, as_lines, as_sarif, findings, notes, of_schedules
 from failsim.report.page.procedure import procedure_page
-from failsim.report.runbook import recommendation, show_recommendation, show_runbook, without_advice
+from failsim.report.runbook import show_recommendation, show_runbook, without_advice
 from failsim.report.talk import Talk, show_talk, talk_as_json, talk_as_lines, without
 from failsim.report.terminal import console, show_conditions
 from failsim.scenario.document import ScenarioError
@@ -236,29 +236,36 @@ def runbook(
     if shown_to_people and not conditions and outcome is not None and outcome.passed is False:
         with runs_of(under):
             fixed = correction(given, single_run, policy)
-        fixed = fixed if recommendation(fixed) else None
+    recommended = "" if fixed is None else recommendation(fixed)
     if result is not None and page is None:
-        return _tell(file, result, meanwhile, conditions, form, fixed, as_json=as_json)
+        return _tell(file, result, meanwhile, conditions, form, recommended, as_json=as_json)
     verdict = verdict or api.run(found, seed=seed, policy=policy)
     verdict.file = file
     talk = without(taken_for_talk(found), verdict.unresolved)
     if page is not None:
-        better = fixed.text if fixed is not None and fixed.verdict.passed else None
+        better = fixed.text if fixed is not None and fixed.summary and fixed.verdict.passed else None
         proved = result is None or all(each.passed for each in (result, *meanwhile.values()))
         rests_on = _rests_on(under, pace, file, result, meanwhile)
         shown = procedure_page(
-            verdict, given, better, rests_on, talk, proved=proved, conditions=conditions, correction=fixed
+            verdict, given, better, rests_on, talk, proved=proved, conditions=conditions, recommended=recommended
         )
         write(page, shown.encode("utf-8", "surrogatepass"))
     if result is not None:
-        return _tell(file, result, meanwhile, conditions, form, fixed, as_json=as_json)
+        return _tell(file, result, meanwhile, conditions, form, recommended, as_json=as_json)
     if form is not None:
         _print_findings(list(findings(verdict)), notes(verdict.assumptions, conditions), file, talk, form)
     elif as_json:
         print_json([{**verdict.to_json(), **talk_as_json(talk), **_conditions_as_json(conditions)}])
     else:
-        show_runbook(verdict, console(), talk, conditions, fixed)
+        show_runbook(verdict, console(), talk, conditions, recommended)
     return status([verdict])
+
+
+def recommendation(fixed: Correction) -> str:
+    """What `--fix` does to the procedure, or why it cannot fix it; empty if it finds nothing to fix."""
+    if fixed.refusal:
+        return f"No safe fix: {fixed.refusal}."
+    return f"Fix: {'; '.join(fixed.summary)}. --fix prints the corrected procedure." if fixed.summary else ""
 
 
 @contextmanager
@@ -324,7 +331,7 @@ def _tell(
     meanwhile: dict[str, Check],
     conditions: Sequence[OwnerCondition],
     form: str | None,
-    fixed: Correction | None,
+    recommended: str,
     *,
     as_json: bool,
 ) -> int:
@@ -349,10 +356,10 @@ def _tell(
 
         def replayed(token: str) -> Verdict:
             verdict = api.replay(token, scenario)
-            return verdict if fixed is None else without_advice(verdict)
+            return without_advice(verdict) if recommended else verdict
 
         show_check(document, replayed, console())  # its title tells the pace
-        show_recommendation(fixed, console())
+        show_recommendation(recommended, console())
         if others:
             show_disturbed(others, console())
         show_talk(talk, console())

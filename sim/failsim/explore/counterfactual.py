@@ -17,7 +17,6 @@ from failsim.explore.accounts import Accounts
 from failsim.explore.departures import told
 from failsim.explore.search import Search
 from failsim.explore.trial import Baseline, Place, place
-from failsim.explore.trial import leaves_more_unresolved as leaves_more_unresolved  # noqa: PLC0414
 from failsim.history import events
 from failsim.history.verdict import Fate
 from failsim.judge.advice import GONE

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from failsim.explore.corrected import Correction
 from failsim.judge.advice import Advice
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.verdict import Verdict
@@ -12,13 +11,6 @@ from failsim.report import account
 from failsim.report.talk import NO_TALK, Talk, show_talk
 from failsim.report.terminal import say, show_conditions, show_notes, signs, tell
 from rich.console import Console
-
-
-def recommendation(correction: Correction) -> str:
-    """What `--fix` does to the procedure, or why it cannot fix it; empty if it finds nothing to fix."""
-    if correction.refusal:
-        return f"No safe fix: {correction.refusal}."
-    return f"Fix: {'; '.join(correction.summary)}." if correction.summary else ""
 
 
 def without_advice(verdict: Verdict) -> Verdict:
@@ -29,11 +21,10 @@ def without_advice(verdict: Verdict) -> Verdict:
     )
 
 
-def show_recommendation(correction: Correction | None, out: Console) -> None:
+def show_recommendation(recommended: str, out: Console) -> None:
     """The one recommendation for a procedure, if there is one."""
-    if correction is not None:
-        how = "" if correction.refusal else " Run with --fix to print the corrected procedure."
-        say(out, recommendation(correction) + how, style="bold", hang=2)
+    if recommended:
+        say(out, recommended, style="bold", hang=2)
 
 
 def show_runbook(
@@ -41,20 +32,20 @@ def show_runbook(
     out: Console,
     talk: Talk = NO_TALK,
     conditions: Iterable[OwnerCondition] = (),
-    correction: Correction | None = None,
+    recommended: str = "",
 ) -> None:
     """The run of a runbook, each write labelled with its line.
 
-    `conditions`: the owners on which a pass depends. `correction`: what `--fix` does; it replaces each write's advice.
+    `conditions`: the owners on which a pass depends. `recommended`: the fix, which replaces each write's advice.
     """
-    verdict = verdict if correction is None else without_advice(verdict)
+    verdict = without_advice(verdict) if recommended else verdict
     tell(verdict, out)
     show_talk(talk, out)
     show_notes(verdict.not_reached, verdict.assumptions, out)
     sign = signs(out)
     for line in dict.fromkeys(failures(verdict)):
         say(out, f"{sign['bad']} {line}", style="bold red", hang=2)
-    show_recommendation(correction, out)
+    show_recommendation(recommended, out)
     for label, location, said in account.warnings(verdict):
         say(out, said if label is None else f"{account.source(label, location)}: {said}", style="yellow", hang=2)
     for line in verdict.undecided:

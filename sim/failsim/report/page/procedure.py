@@ -10,7 +10,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from difflib import SequenceMatcher
 from typing import NamedTuple
 
-from failsim.explore.corrected import Correction
 from failsim.history.account import Entry, Location
 from failsim.history.verdict import Fate
 from failsim.judge.conditions import OwnerCondition
@@ -18,7 +17,7 @@ from failsim.judge.verdict import Verdict
 from failsim.report import account
 from failsim.report.page import document
 from failsim.report.page.legible import legible
-from failsim.report.runbook import recommendation, without_advice
+from failsim.report.runbook import without_advice
 from failsim.report.talk import NO_TALK, TAKEN, Talk
 
 
@@ -42,14 +41,14 @@ def procedure_page(
     *,
     proved: bool = True,
     conditions: Sequence[OwnerCondition] = (),
-    correction: Correction | None = None,
+    recommended: str = "",
 ) -> str:
     """`corrected`: the text that loses nothing, where this one does; `rests_on`: what was assumed and explored.
 
     `proved`: no check has failed, or stayed undecided. `conditions`: the owners on which a pass depends.
-    `correction`: what `--fix` does; it replaces each write's advice.
+    `recommended`: what `--fix` does; it replaces each write's advice.
     """
-    verdict = verdict if correction is None else without_advice(verdict)
+    verdict = without_advice(verdict) if recommended else verdict
     lines = text.splitlines()
     told = _told(verdict)
     parts = [
@@ -57,9 +56,8 @@ def procedure_page(
         f'<span class="note">{_text(_summary(verdict, conditions, proved=proved))}</span></div>\n'
         f'<table class="procedure"><tbody>\n{"".join(_rows(lines, told, talk))}</tbody></table></section>\n'
     ]
-    if correction is not None:
-        said = _text(recommendation(correction))
-        parts.append(f'<section class="panel"><h2>Recommendation</h2><p>{said}</p></section>\n')
+    if recommended:
+        parts.append(f'<section class="panel"><h2>Recommendation</h2><p>{_text(recommended)}</p></section>\n')
     for each in conditions:
         guard = f"<pre>{_text(each.guard)}</pre>" if each.others else ""
         parts.append(
