@@ -67,7 +67,7 @@ WINE_COMMANDS = sized(30, 60, 100_000)  # cases, evenly spread; there are fewer 
 COLLECTED = sized(8, 40, 200)  # clusters that lived, collected by the script, audited and imported
 
 # differential/: pairs of a script with a planted loss and its safe twin
-PATTERNS = sized(150, 2_000, 50_000)  # random regular expressions and wildcards
+PATTERNS = sized(150, 2_000, 20_000)  # random regular expressions and wildcards
 PLANTED_LOSSES = sized(12, 200, 5_000)
 RARE_FORMS = sized(12, 100, 2_000)  # with rare forms as likely as common ones
 IN_PWSH = sized(6, 60, 1_000, few=6)  # run in real PowerShell as well

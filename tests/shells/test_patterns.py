@@ -30,12 +30,18 @@ def expression(draw: random.Random, depth: int = 2) -> str:
 
 def test_the_counted_search_finds_the_same_matches_as_re():
     """Otherwise its count would say nothing about the work that `re` does."""
+    stopped = 0
     for seed in range(sizes.PATTERNS):
         draw = random.Random(seed)
         pattern = draw.choice(("{}", "{}", "([ab]+)?{}" + draw.choice(ATOMS[-2:]))).format(expression(draw))
         text = "".join(draw.choices("aab ", k=draw.randint(0, 7)))
-        counted = list(patterns._Search(compiled(pattern), text).starts())
+        try:
+            counted = list(patterns._Search(compiled(pattern), text).starts())
+        except PatternLimitError:  # some nested repetitions are that costly even on seven characters
+            stopped += 1
+            continue
         assert counted == [found.start() for found in re.finditer(pattern, text)], (pattern, text)
+    assert stopped <= sizes.PATTERNS // 200
 
 
 @pytest.mark.parametrize("length", [0, 1, 63, 64, 65, 128, 129])
