@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property, reduce
+from itertools import pairwise
 from typing import Any
 
 from failsim.explore.effects import COMPUTING, Kind, Run
@@ -33,6 +34,7 @@ _EDITS = re.compile(
 """What may move as a part of an edit."""
 
 _JUMPS = ("throw", "exit", "return", "break", "continue", "goto")
+_LISTS = ("get-clusternode", "get-clustergroup")
 _DECLARES = ("trap", "function", "label")
 
 _PRECAUTION = re.compile(
@@ -100,7 +102,7 @@ class Barriers:
             others = [
                 line
                 for line in self._dependent(changed, follow=follow)
-                if line in idle or not self._only(line, _EDITS, _JUMPS)
+                if line in idle or not self._only(line, _EDITS, (*_JUMPS, *_LISTS))
             ]
         return f"another node would also affect '{self.lines[min(others)].strip()}'" if others else ""
 
@@ -294,4 +296,4 @@ def _tables(lines: Sequence[str]) -> int:
 
 
 def _descents(numbers: Sequence[int]) -> int:
-    return sum(one > other for one, other in zip(numbers, numbers[1:], strict=False))
+    return sum(one > other for one, other in pairwise(numbers))

@@ -15,7 +15,7 @@ from failsim.judge.tool import Tool
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.registry import KeyPath, as_typed, physical
 from failsim.scenario.command import CreateKey, DeleteKey, DeleteValue, DeleteValues
-from failsim.scenario.elsewhere import REMOTE, is_done, is_shown, named, named_instead, with_all
+from failsim.scenario.elsewhere import REMOTE, is_done, is_shown, named, named_instead, session, with_all
 from failsim.scenario.outline import within
 from failsim.scenario.rearranging import Procedure
 from msgspec import Struct
@@ -136,7 +136,15 @@ class Candidates:
         near = range(max(0, gone[-1] - NEAR), gone[-1] + 1)
         done = procedure.prose and any(is_done(lines[number]) for number in near)
         acting = {each.line - 1 for each in self.run.effects if each.kind in (Kind.STOP, Kind.MOVE)}
-        for number in () if done else reversed(near):
+        together = session(lines, gone[-1])
+        for node in nodes if together else ():
+            ways = {
+                at: [each for each in named_instead(lines[at], nodes) if named(each, nodes) == node] for at in together
+            }
+            if all(ways.values()):
+                text = procedure.instead({at: way[0] for at, way in ways.items()})
+                yield Candidate(text, f"change the node on {{lines}} to {node}", tuple(together))
+        for number in () if done or together else reversed(near):
             comment = not procedure.prose and _COMMENT.match(lines[number])
             if number in gone or not (comment or number in acting or is_shown(lines, number)):
                 for line in named_instead(lines[number], nodes):
@@ -186,7 +194,9 @@ class Candidates:
         lost = [made[write.id] for write in self.lost if write.fate is Fate.UNPROTECTED]
         for span in self.verdict.reading.spans:
             if any(span.last is not None and span.last < at and span.physical.covers(event.key) for at, event in lost):
-                text = self.procedure.framed(gone, None, self._tool.add(span.resource, span.key))
+                add = self._tool.add(span.resource, span.key)
+                add = rewrites.unless_dry(add) if self.procedure.shell == "powershell" else add
+                text = self.procedure.framed(gone, None, add)
                 if text is not None:
                     summary = "add the checkpoint again after {lines}"
                     yield Candidate(text, summary, tuple(gone), barrier=_machine_wide([span.key]))
@@ -241,7 +251,7 @@ class Candidates:
             made = rewrites.in_batch(
                 lines[span.start : span.stop], _indent(lines[span.start]), remove, adds, nested=nested
             )
-            if not self.barriers.runs_through(made[1 : 1 + len(span)]):
+            if made is None or not self.barriers.runs_through(made[1 : 1 + len(span)]):
                 return None
         return "\n".join([*lines[: span.start], *made, *lines[span.stop :]])
 

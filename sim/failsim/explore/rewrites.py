@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from itertools import pairwise
 from typing import Any
 
 from failsim.explore.barriers import name_of, nodes_in
@@ -26,10 +27,12 @@ _PLAIN = re.compile(r"(?:[^$(]|\$(?!_\b|PSItem\b|args\b|PS[A-Z])\w+(?![\w:.\[]))
 """An argument whose variables only need `$using:`."""
 
 _STATEMENT_START = re.compile(r"(?:\A|[\n;{])[ \t]*((?:\$null\s*=\s*)?)\Z", re.IGNORECASE)
+_ASSIGNMENT_START = re.compile(r"(?:\A|[\n;{])[ \t]*((?:\$\w+\s*=\s*)?)\Z")
 _NAMES = r"(?:\$\w+(?:\.\w+)*|\w[\w.-]*|'[^']*'|\"[^\"]*\")"
 _COMPUTERS = re.compile(
     rf"\b(?:Invoke-Command|icm)\s+(?:[^{{]*?-(?:Comp\w*|Cn)\s+)?({_NAMES}(?:\s*,\s*{_NAMES})*)(?=\s)", re.I
 )
+_REMOTE_REG = re.compile(rf"{REMOTE.pattern}[^{{]*\{{[^}}]*\breg\b", re.IGNORECASE)
 _SESSION = re.compile(r"-Session\s+", re.IGNORECASE)
 _WHAT_IF = re.compile(r"-WhatIf:(\$[\w:]+)", re.IGNORECASE)
 _CHAINED = re.compile(r"(?P<edit>(?:[^\"&|]|\"[^\"]*\"|(?<=>)&)*?)\s*(?P<by>\|\||&&)\s*(?P<rest>.*)")
@@ -49,13 +52,13 @@ def _command_on(text: str, line: int, names: re.Pattern[str]) -> tuple[Any, ...]
 def _words(text: str, command: tuple[Any, ...]) -> list[str]:
     """The name and arguments of a command as they are written, each with the white space after it."""
     starts = [command[1], *(argument[1] for argument in command[4]), command[-1]]
-    return [text[start:end] for start, end in zip(starts, starts[1:], strict=False)]
+    return [text[start:end] for start, end in pairwise(starts)]
 
 
 def sent(procedure: Procedure, line: int, nodes: Sequence[str], *, keep: bool = False) -> dict[int, str] | None:
     """The lines that change when an edit runs on these nodes; None if it cannot. `keep`: it also runs where it did."""
     text = procedure.lines[line]
-    made = None if REMOTE.search(text) or procedure.is_sent(line) else reg_sent(text, nodes)
+    made = None if _REMOTE_REG.search(text) or procedure.is_sent(line) else reg_sent(text, nodes)
     if made is not None:
         return {line: f"{text}\n{_unmarked(made)}" if keep else made}
     if REMOTE.search(text) or procedure.is_sent(line):
@@ -141,9 +144,11 @@ def _remote(text: str, line: int, nodes: Sequence[str], *, keep: bool, script: b
         edit += " -WhatIf:$using:WhatIfPreference"
     call = f"Invoke-Command -ComputerName {', '.join(map(_name, nodes))} {{ {edit} }}"
     start, end = command[1], command[1] + len(text[command[1] : command[-1]].rstrip())
+    if not name_of(command).endswith("property") and not _STATEMENT_START.search(text, 0, start):
+        return None  # a key that comes back from another node has no methods
     if not (computed or keep):
         return text[:start] + call + text[end:]
-    statement = _STATEMENT_START.search(text, 0, start)
+    statement = _ASSIGNMENT_START.search(text, 0, start)
     if statement is None or (keep and computed):  # an expression must not be evaluated twice
         return None
     at = statement.start(1)
@@ -193,11 +198,13 @@ def _path(words: Sequence[str]) -> str | None:
     return f"(Join-Path {given['path']} {given['name']})" if "name" in given else given["path"]
 
 
-def in_try(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str]) -> list[str]:
-    """PowerShell statements without their checkpoint, which is added back on every exit path.
+def unless_dry(command: str, dry: str = "$WhatIfPreference") -> str:
+    """A checkpoint command that prints nothing and is skipped in a dry run (the cmdlet to add has no `-WhatIf`)."""
+    return f"if (-not {dry}) {{ {command} | Out-Null }}"
 
-    `Add-ClusterCheckpoint` has no `-WhatIf`, so both commands are skipped in a dry run.
-    """
+
+def in_try(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str]) -> list[str]:
+    """PowerShell statements without their checkpoint, which is added back on every exit path."""
     own = _WHAT_IF.search("\n".join(lines))
     dry = "$WhatIfPreference" if own is None or "whatifpreference" in own[1].lower() else own[1].replace("using:", "")
     add = "; ".join(f"{each} | Out-Null" for each in adds)
@@ -205,17 +212,20 @@ def in_try(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str]) 
         add = f"$editExitCode = $LASTEXITCODE; {add}; $global:LASTEXITCODE = $editExitCode"
     has_long_string = any(line.count('"') % 2 or line.count("'") % 2 for line in lines)
     body = [line if has_long_string or not line.strip() else f"    {line}" for line in lines]
-    first = f"{indent}if (-not {dry}) {{ {remove} | Out-Null }}"
+    first = indent + unless_dry(remove, dry)
     last = f"{indent}    if (-not {dry}) {{ {add} }}"
     return [first, f"{indent}try {{", *body, f"{indent}}} finally {{", last, f"{indent}}}"]
 
 
-def in_batch(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str], *, nested: bool) -> list[str]:
+def in_batch(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str], *, nested: bool) -> list[str] | None:
     """Batch lines without their checkpoint, keeping their ERRORLEVEL. What follows `||` or `&&` runs after the add.
 
     `nested`: they are in parentheses, where `%ERRORLEVEL%` is expanded too early. `reg` only returns 0 or 1.
+    None: the last line cannot be split without changing what it does.
     """
     chained = _CHAINED.fullmatch(lines[-1])
+    if chained and (re.match(r"\s*@?for\b", lines[-1], re.I) or (nested and re.match(r"[^(].*[&|]", chained["rest"]))):
+        return None
     edits = [*lines[:-1], chained["edit"] if chained else lines[-1]]
     if nested:
         add = "".join(f"{each} & " for each in adds)

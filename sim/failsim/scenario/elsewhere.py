@@ -44,6 +44,17 @@ def named(line: str, nodes: Sequence[str]) -> str | None:
     return None if found is None else found[0]
 
 
+def session(lines: Sequence[str], number: int) -> list[int]:
+    """The lines that were typed in the same session on another node as this one, and what opened it."""
+    prompt = PROMPT.match(lines[number])
+    node = None if prompt is None else prompt["node"]
+    if not node:
+        return []
+    opens = re.compile(rf"\b(?:Enter-PSSession|etsn)\b.*(?<![\w-]){re.escape(node)}\s*\Z", re.IGNORECASE)
+    prompts = ((at, PROMPT.match(line)) for at, line in enumerate(lines))
+    return [at for at, found in prompts if (found is not None and found["node"] == node) or opens.search(lines[at])]
+
+
 def placed(line: str, nodes: Sequence[str]) -> str | None:
     """The node on which a sentence has what follows it done: `On NODE1:`, `Log on to NODE1`."""
     found = re.match(rf"\W*(?:(?:log\s?on|connect|rdp|ssh|go)\s+to|on)\s+({_one_of(nodes)})\b", line, re.IGNORECASE)

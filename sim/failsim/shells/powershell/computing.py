@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from failsim.shells.machine import Clock
 from failsim.shells import tracing
+from failsim.shells.machine import Clock
 from failsim.shells.powershell import clusters, members, methods, operators, process, statics, validating, values
 from failsim.shells.powershell.automatic import is_the_shells
 from failsim.shells.powershell.compiling import Code, Parameter

@@ -1,0 +1,147 @@
+"""A fix keeps every other effect of a procedure, or there is none and the reason is given."""
+
+import failsim
+import pytest
+from failsim.explore.corrected import correction
+from failsim.shells.tracing import Ran, recording
+
+from tests.shells.procedures import MAIL, SCAN
+
+KEY, SCAN_KEY = "HKLM:\\SOFTWARE\\Corvin\\Relay", "HKLM:\\SOFTWARE\\Lumen\\Scan"
+STOP, START = "Stop-ClusterGroup 'Relay Role'", "Start-ClusterGroup 'Relay Role'"
+OFF, ON = 'cluster res "Mail Relay" /offline /wait', 'cluster res "Mail Relay" /online /wait'
+EDIT, DEPTH = f"Set-ItemProperty {KEY} Port 587", f"Set-ItemProperty {SCAN_KEY} Depth"
+PORT = "reg add HKLM\\SOFTWARE\\Corvin\\Relay /v Port /t REG_DWORD /d 587 /f"
+REMOVE, ADD = (
+    f'cluster resource "Mail Relay" /{verb}checkpoints:"SOFTWARE\\Corvin\\Relay"' for verb in ("remove", "add")
+)
+WRAPPED = "remove the checkpoint of Mail Relay before line {} and add it back afterwards"
+DRY = "-WhatIf:$using:WhatIfPreference"
+
+
+def fix(file, *lines, cluster=MAIL):
+    read = failsim.loads(cluster)
+    return correction("\n".join(lines), lambda text: failsim.runbook(file, read, text=text))
+
+
+def test_recording_sees_harmless_commands_and_leaves_the_history_alone():
+    scenario = failsim.runbook("a.ps1", failsim.loads(MAIL), text=f"$to = 'F:'\nrobocopy E: $to\n{EDIT}")
+    with recording() as records:
+        recorded = failsim.run(scenario)
+    assert recorded.history == failsim.run(scenario).history
+    copies = [each for each in records if isinstance(each.action, Ran) and each.action.name == "robocopy"]
+    assert [(each.line, each.action.arguments[:2]) for each in copies] == [(2, ("=E:", "=F:"))]
+
+
+def test_an_edit_passes_a_stop_a_message_and_a_wait():
+    found = fix("a.ps1", "$p = 587", STOP, "Start-Sleep 5", "Write-Host 'Setting it'", EDIT, START)
+    assert (found.summary, found.refusal) == (("move line 5 above line 2",), "")
+    assert found.text.split("\n") == ["$p = 587", EDIT, STOP, "Start-Sleep 5", "Write-Host 'Setting it'", START]
+
+
+@pytest.mark.parametrize(
+    "barrier",
+    [
+        "if ((Get-ClusterGroup 'Relay Role').State -ne 'Offline') { throw 'still up' }",
+        "Assert-Down",
+        "Copy-Item E:\\Spool F:\\Spool -Recurse",
+        "if ($false) { reg export HKLM\\SOFTWARE\\Corvin was.reg /y }",
+        "if ($false) { $port = 25 }",
+        "Update-Vendor # failsim: harmless",
+    ],
+)
+def test_an_edit_stays_below_a_barrier(barrier):
+    edit = f"Set-ItemProperty {KEY} Port $port"
+    found = fix("a.ps1", "function Assert-Down { if ($false) { exit 1 } }", "$port = 587", STOP, barrier, edit, START)
+    assert found.summary == (WRAPPED.format(5),)
+    lines = found.text.split("\n")
+    assert lines[3] == barrier
+    assert lines[4].startswith("if (-not $WhatIfPreference) { Remove-ClusterCheckpoint")
+    assert lines[5:8] == ["try {", f"    {edit}", "} finally {"]
+    assert lines[8].startswith("    if (-not $WhatIfPreference) { Add-ClusterCheckpoint")
+
+
+def test_a_batch_file_adds_the_checkpoint_before_it_acts_on_errorlevel():
+    found = fix("a.cmd", OFF, "pause", f"{PORT} || exit /b 2", ON)
+    kept = ['set "EDIT_ERRORLEVEL=%ERRORLEVEL%"', ADD, "cmd /c exit %EDIT_ERRORLEVEL% || exit /b 2"]
+    assert found.text.split("\n") == [OFF, "pause", REMOVE, PORT, *kept, ON]
+
+
+def test_errorlevel_is_not_expanded_inside_parentheses():
+    found = fix("a.cmd", OFF, "if errorlevel 1 (exit /b 1) else (", f"{PORT} || exit /b 2", ")", ON)
+    kept = f"if errorlevel 1 ({ADD} & cmd /c exit 1) else ({ADD} & cmd /c exit 0)"
+    assert found.text.split("\n")[2:6] == [REMOVE, PORT, kept, "if errorlevel 1 exit /b 2"]
+
+
+def test_a_temporary_value_is_in_force_for_the_same_start():
+    back = PORT.replace("587", "25")
+    found = fix("a.cmd", OFF, PORT, ON, "timeout /t 600", OFF, back, ON)
+    assert found.text.split("\n") == [PORT, OFF, ON, "timeout /t 600", back, OFF, ON]
+
+
+def test_values_for_two_nodes_do_not_overwrite_each_other():
+    lines = PORT.replace("HKLM", "\\\\POST1\\HKLM"), PORT.replace("HKLM", "\\\\POST2\\HKLM").replace("587", "25")
+    found = fix("a.cmd", *lines)
+    assert (found.text, found.summary) == ("\n".join(lines), ())
+    assert "would overwrite another" in found.refusal
+
+
+@pytest.mark.parametrize("other", ["Copy-Item a.dll \\\\$spare\\c$", "if ($false) { Restart-Computer $spare }"])
+def test_another_node_affects_only_the_edit(other):
+    found = fix("a.ps1", "$spare = 'SCAN3'", f"Invoke-Command $spare {{ {DEPTH} 8 }}", other, cluster=SCAN)
+    assert found.text.split("\n") == ["$spare = 'SCAN3'", f"Invoke-Command SCAN2 {{ {DEPTH} 8 }}", other]
+
+
+def test_expressions_are_evaluated_locally_and_a_dry_run_stays_dry():
+    found = fix("a.ps1", "$n = '8 '", f"{DEPTH} $n.Trim()", cluster=SCAN)
+    remote = f"Invoke-Command -ComputerName SCAN2 {{ {DEPTH} $using:argument2_1 {DRY} }}"
+    assert found.text.split("\n") == ["$n = '8 '", "$argument2_1 = $n.Trim()", remote]
+
+
+def test_a_local_check_still_finds_its_value():
+    check = f"if ((Get-ItemProperty {SCAN_KEY}).Depth -ne 8) {{ throw 'not written' }}"
+    found = fix("a.ps1", f"{DEPTH} 8", check, cluster=SCAN)
+    assert (found.summary, found.verdict.passed) == (("also run line 1 on SCAN2",), True)
+
+
+def test_a_final_check_may_succeed_once_the_value_survives():
+    found = fix("a.ps1", STOP, EDIT, START, f"if ((Get-ItemProperty {KEY}).Port -ne 587) {{ throw 'lost' }}")
+    assert found.summary == ("move line 2 above line 1",)
+
+
+def test_an_implicit_delete_is_removed_and_not_saved():
+    found = fix("a.ps1", f"New-Item {KEY} -Force | Out-Null", EDIT)
+    assert found.text == f"if (-not (Test-Path {KEY})) {{ New-Item {KEY} -Force | Out-Null }}\n{EDIT}"
+    refused = fix("a.ps1", f"New-Item {KEY} -Force -Value x", EDIT)
+    assert (refused.summary, refused.refusal.split()[:2]) == ((), ["New-Item", "-Force"])
+
+
+def test_a_machine_wide_key_is_not_checkpointed():
+    key = "SYSTEM\\CurrentControlSet\\Services\\Tcpip\\Parameters"
+    cluster = MAIL.replace("SOFTWARE\\Corvin\\Relay", key)
+    found = fix("a.cmd", OFF, "pause", f"reg add HKLM\\{key} /v Domain /d x /f", ON, cluster=cluster)
+    assert "checkpoints" not in found.text
+    assert "must not be checkpointed" in found.refusal
+
+
+def test_a_table_stays_whole():
+    table = "| Value | Type | New |\n|---|---|---|\n| Port | DWORD | 587 |"
+    lead = "On POST1, stop the Relay Role. Then set these values under HKLM\\SOFTWARE\\Corvin\\Relay:"
+    found = fix("a.txt", lead, "", table, "", "Finally start the Relay Role.")
+    assert f"{lead}\n\n{table}\n\nAdd-ClusterCheckpoint" in found.text
+
+
+def test_steps_stay_in_order():
+    found = fix("a.ps1", "# Step 1", STOP, "# Step 2", EDIT, "# Step 3", START)
+    assert [line for line in found.text.split("\n") if "Step" in line] == ["# Step 1", "# Step 2", "# Step 3"]
+    assert found.verdict.passed
+
+
+def test_a_ticket_keeps_its_copy_before_the_edit():
+    found = fix("a.txt", f"1. {OFF}", "2. Copy E:\\Spool to F:\\Spool", f"3. POST1: {PORT}", f"4. {ON}")
+    assert found.text.split("\n")[1:5] == [
+        "2. Copy E:\\Spool to F:\\Spool",
+        f"3. {REMOVE}",
+        f"4. POST1: {PORT}",
+        f"5. {ADD}",
+    ]
