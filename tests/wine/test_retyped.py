@@ -38,9 +38,9 @@ def check(agent: Agent, lines: dict[str, events.Write], runs: list[Ran]) -> None
     keys = agent.query_key(cases.HOME).walk()
     found = {(path, name): value for path, key in keys for name, value in key.values.items()}
     wrong = [line for line, each in lines.items() if found.get((each.key.names[-1:], each.value)) != each.data]
-    assert not wrong, "\n".join(wrong)
-    assert len(found) == len(lines)
     printed = [line for ran in runs for line in (ran.output + ran.errors).splitlines() if line.strip()]
+    assert not wrong, "\n".join((*wrong, f"{len(printed)} lines of output:", *sorted(set(printed))))
+    assert len(found) == len(lines)
     assert printed == [printed[-1]] * len(lines)
 
 
