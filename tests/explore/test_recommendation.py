@@ -9,6 +9,7 @@ from pathlib import Path
 import failsim
 import pytest
 from click.testing import CliRunner
+from failsim.cli import rehearsing
 from failsim.cli.rehearsing import recommendation, runbook
 from failsim.explore.corrected import correction
 from failsim.explore.packed import pack_scenario, unpack_scenario
@@ -95,6 +96,16 @@ def test_the_terminal_and_the_page_recommend_what_fix_does(tmp_path: Path) -> No
     shown = page.read_text(encoding="utf-8")
     assert html.escape(expected) in shown
     assert "reg add" not in shown
+
+
+def test_a_plain_call_leaves_a_long_search_to_fix(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rehearsing, "TRIALS", (1, 1))
+    file, cluster = tmp_path / "a.ps1", tmp_path / "a.yaml"
+    file.write_text(f"{STOP}\n{EDIT}\n{START}\n", encoding="utf-8")
+    cluster.write_text(text(), encoding="utf-8")
+    printed = CliRunner().invoke(runbook, [str(file), "--cluster", str(cluster)]).output
+    assert rehearsing.SEARCH_FURTHER in printed
+    assert "reg add" not in printed
 
 
 @pytest.mark.parametrize(

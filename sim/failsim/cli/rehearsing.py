@@ -22,7 +22,7 @@ from failsim.cli.options import runs_of
 from failsim.cli.output import print_json, write
 from failsim.cli.procedure_input import read_procedure
 from failsim.explore.check import Check
-from failsim.explore.corrected import Correction, correction
+from failsim.explore.corrected import Correction, Rehearse, correction
 from failsim.explore.disturbances import disturbed as disturbances
 from failsim.explore.owners import Owners, other_owners
 from failsim.explore.search import AT_MOST
@@ -43,6 +43,11 @@ from failsim.scenario.typed import text_of
 
 PACE, PACES = "30s", "5s-10min"
 """The time from line to line: of one run, and within which every schedule is explored."""
+
+TRIALS, TRIAL_LINES = (12, 60), 800
+"""A plain call tries 12 to 60 versions of a failing procedure, about this many lines in all. `--fix` tries more."""
+
+SEARCH_FURTHER = "No fix was found quickly. Run with --fix for a full search."
 
 
 class _WithScriptArguments(click.Command):
@@ -229,14 +234,14 @@ def runbook(
     for what, other in disturbances(found, policy) if disturbed else ():
         if not any(each is not None and each.interrupted for each in (result, *meanwhile.values())):
             meanwhile[what] = search_all(other, *how, since=begun)
-    given, fixed = text_of(text, file, under.code_page), None
+    given, fixed, recommended = text_of(text, file, under.code_page), None, ""
     shown_to_people = page is not None or (form is None and not as_json)
     outcome = result or verdict
     # With conditions on the owner, a correction for one owner would break the procedure for the other.
     if shown_to_people and not conditions and outcome is not None and outcome.passed is False:
         with runs_of(under):
-            fixed = correction(given, single_run, policy)
-    recommended = "" if fixed is None else recommendation(fixed)
+            fixed = (correction if every or page is not None else _quick_correction)(given, single_run, policy)
+        recommended = SEARCH_FURTHER if fixed is None else recommendation(fixed)
     if result is not None and page is None:
         return _tell(file, result, meanwhile, conditions, form, recommended, as_json=as_json)
     verdict = verdict or api.run(found, seed=seed, policy=policy)
@@ -259,6 +264,26 @@ def runbook(
     else:
         show_runbook(verdict, console(), talk, conditions, recommended)
     return status([verdict])
+
+
+class _OutOfTrialsError(Exception):
+    """A quick search has tried as many versions as it may."""
+
+
+def _quick_correction(text: str, rehearse: Rehearse, policy: Policy | None) -> Correction | None:
+    """What `--fix` finds, or None if that takes more trials than a plain call should wait for."""
+    fewest, most = TRIALS
+    left = iter(range(min(most, max(fewest, TRIAL_LINES // (text.count("\n") + 1)))))
+
+    def limited(other: str) -> Scenario:
+        if next(left, None) is None:
+            raise _OutOfTrialsError
+        return rehearse(other)
+
+    try:
+        return correction(text, limited, policy)
+    except _OutOfTrialsError:
+        return None
 
 
 def recommendation(fixed: Correction) -> str:
