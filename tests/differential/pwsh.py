@@ -74,7 +74,6 @@ def execute(scripts: Sequence[Script], conditions: Sequence[Collection[Condition
             **dict.fromkeys(("HOME", "TEMP", "TMPDIR"), name),
             "POWERSHELL_TELEMETRY_OPTOUT": "1",
             "POWERSHELL_UPDATECHECK": "Off",
-            "DOTNET_TieredCompilation": "0",  # recompiling hot code costs more than it saves here
         }
         runner = Path(__file__).with_name("stubs") / "run.ps1"
         done = subprocess.run(
