@@ -133,7 +133,7 @@ def test_a_table_stays_whole():
 
 def test_steps_stay_in_order():
     found = fix("a.ps1", "# Step 1", STOP, "# Step 2", EDIT, "# Step 3", START)
-    assert [line for line in found.text.split("\n") if "Step" in line] == ["# Step 1", "# Step 2", "# Step 3"]
+    assert [line.strip() for line in found.text.split("\n") if "Step" in line] == ["# Step 1", "# Step 2", "# Step 3"]
     assert found.verdict.passed
 
 
@@ -145,3 +145,21 @@ def test_a_ticket_keeps_its_copy_before_the_edit():
         f"4. POST1: {PORT}",
         f"5. {ADD}",
     ]
+
+
+def test_messages_keep_their_order():
+    down, edit = f"function Down {{ Write-Host 'one'; {STOP} }}", f"function Edit {{ Write-Host 'two'; {EDIT} }}"
+    found = fix("a.ps1", down, edit, "Down", "Edit", START)
+    assert found.text.split("\n")[-3:] == ["Down", "Edit", START]
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ("# the spare", "Invoke-Command -ComputerName SCAN3 {", f"    {DEPTH} 8", "}"),
+        ("$block = {", f"    {DEPTH} 8", "}", "Invoke-Command SCAN3 $block"),
+    ],
+)
+def test_no_remote_call_is_nested_in_another(lines):
+    found = fix("a.ps1", *lines, "Restart-Computer SCAN3 -Force -Wait", cluster=SCAN)
+    assert found.text == "\n".join((*lines, "Restart-Computer SCAN3 -Force -Wait")).replace("SCAN3", "SCAN2", 1)

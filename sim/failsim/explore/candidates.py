@@ -7,16 +7,15 @@ from collections.abc import Iterator, Sequence
 
 from failsim.explore import rewrites
 from failsim.explore.barriers import Barriers
-from failsim.explore.effects import Kind, Run
+from failsim.explore.effects import Kind, Run, changes_cluster
 from failsim.history.events import Change, ResourceState
 from failsim.history.verdict import Fate
 from failsim.judge.machine_keys import is_machine_wide
 from failsim.judge.tool import Tool
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.registry import KeyPath, as_typed, physical
-from failsim.scenario.command import CreateKey, DeleteKey, DeleteValue, DeleteValues
+from failsim.scenario.command import CreateKey, DeleteKey, DeleteValue, DeleteValues, OnNode
 from failsim.scenario.elsewhere import REMOTE, is_done, is_shown, named, named_instead, session, with_all
-from failsim.scenario.outline import within
 from failsim.scenario.rearranging import Procedure
 from msgspec import Struct
 
@@ -70,7 +69,7 @@ class Candidates:
         self.lost = [write for write in self.verdict.writes if not write.survives]
 
     def __iter__(self) -> Iterator[Candidate | None]:
-        """For all lost lines together, and then for each by itself; None follows each of these groups."""
+        """For all lost lines, for each run of them, and for each by itself; None follows each of these groups."""
         slips = {line_of(write) for write in self.lost if write.fate is Fate.UNPROTECTED and write.doubt}
         gone = [line for line in lost_lines(self.verdict) if line < len(self.lines) and line not in slips]
         wiping = wiping_lines(self.run)
@@ -78,14 +77,16 @@ class Candidates:
         if wiping or not gone:  # any other change would make the deletion permanent
             return
         yield from self._added_again(gone)
-        groups = list(dict.fromkeys((tuple(gone), *((line,) for line in gone))))
-        for group in groups:
-            yield from self._moved(group)
-            yield from self._elsewhere(group)
-            yield None
-        for group in dict.fromkeys((*self._adjacent(gone), *groups[1:])):
-            yield from self._without_checkpoint(group)
-            yield None
+        adjacent = list(self._adjacent(gone))
+        singles = [(line,) for line in gone if (line,) not in adjacent]
+        for groups in (adjacent, singles):
+            for group in dict.fromkeys((tuple(gone), *groups)):
+                yield from self._moved(group)
+                yield from () if self._is_on_owner(group) else self._elsewhere(group)
+                yield None
+            for group in groups:
+                yield from self._without_checkpoint(group)
+                yield None
 
     def _conditional(self, lines: Sequence[int]) -> Iterator[Candidate]:
         for line in dict.fromkeys(lines):
@@ -128,7 +129,8 @@ class Candidates:
     # --- another node
 
     def _sent(self, lines: Sequence[int], nodes: Sequence[str], *, keep: bool = False) -> dict[int, str] | None:
-        made = [rewrites.sent(self.procedure, line, nodes, keep=keep) for line in lines]
+        remote = {each.line - 1 for each in self.run.effects if each.remote and not self.procedure.prose}
+        made = [rewrites.sent(self.procedure, line, nodes, keep=keep, remote=line in remote) for line in lines]
         return {at: text for each in made if each for at, text in each.items()} if all(made) else None
 
     def _elsewhere(self, gone: Sequence[int]) -> Iterator[Candidate]:
@@ -166,6 +168,25 @@ class Candidates:
                     barrier = self.barriers.to_rename([at for at in made if REMOTE.search(lines[at])], follow=False)
                     yield Candidate(procedure.instead(made), summary, tuple(gone), barrier=barrier)
 
+    def _is_on_owner(self, gone: Sequence[int]) -> bool:
+        """Whether these lines already edit checkpointed keys on the owner node, and no role moves."""
+        reading, resources = self.verdict.reading, self.verdict.begin.resources
+        stays = not any(
+            each.kind is Kind.MOVE or (isinstance(each.what, tuple) and isinstance(each.what[0], OnNode))
+            for each in self.run.effects
+        )
+        return stays and all(
+            {
+                resources[span.resource].node
+                for span in reading.covering(reading.writes[write.id][1].key)
+                if span.resource in resources
+            }
+            == {write.node}
+            and write.fate is not Fate.UNPROTECTED
+            for write in self.lost
+            if line_of(write) in gone
+        )
+
     def _wanted_on(self, gone: Sequence[int]) -> list[tuple[str, ...]]:
         """Each node that owns a checkpoint of these lines at some time; all nodes for a key without a checkpoint."""
         reading = self.verdict.reading
@@ -202,12 +223,20 @@ class Candidates:
                     yield Candidate(text, summary, tuple(gone), barrier=_machine_wide([span.key]))
 
     def _adjacent(self, gone: Sequence[int]) -> Iterator[tuple[int, ...]]:
-        """The lost lines in groups that have only edits between them."""
+        """The lost lines in groups with only edits between them.
+
+        In PowerShell, `finally` covers every way out, so only cluster commands end a group.
+        """
         others = {each.line - 1 for each in self.run.effects if each.kind not in (Kind.EDIT, Kind.READ, Kind.PRINT)}
+        script = self.procedure.shell == "powershell"
+        if script:
+            others = {
+                each.line - 1 for each in self.run.effects if changes_cluster(each) or each.kind is Kind.CHECKPOINT
+            }
         group: list[int] = []
         for line in gone:
             between = range(group[-1] + 1, line) if group else ()
-            if any(each in others or self.barriers.jumps(each) for each in (*group[-1:], *between)):
+            if any(each in others or (not script and self.barriers.jumps(each)) for each in (*group[-1:], *between)):
                 yield tuple(group)
                 group = []
             group.append(line)
@@ -235,12 +264,11 @@ class Candidates:
 
     def _wrapped(self, gone: Sequence[int], remove: str, adds: Sequence[str]) -> str | None:
         procedure, lines = self.procedure, self.lines
+        made: list[str] | None
         if procedure.prose:
             return procedure.framed(gone, remove, *adds)
         if procedure.shell == "powershell":
-            remote = (
-                part.first for line in gone for part in within(procedure.root, line) if REMOTE.search(lines[part.first])
-            )
+            remote = [at for line in gone for at in procedure.openings(line) if REMOTE.search(lines[at])]
             span = procedure.span([*gone, *remote])
             if span is None:
                 return None

@@ -146,7 +146,7 @@ class _Search:
             elif candidate.text not in self.seen:
                 old, new = start.run.text.split("\n"), candidate.text.split("\n")
                 if barrier := candidate.barrier or spoiled_layout(old, new):
-                    self.rejected += [barrier] if candidate.other or not self.rejected else []
+                    self.rejected.append(barrier)
                     continue
                 self.seen.add(candidate.text)
                 run = self._run(candidate.text, self.base)

@@ -44,6 +44,10 @@ _SILENT = re.compile(
 _CHANGING = re.compile(r"(?:set|new|remove|clear|rename|copy|move|add|invoke|push|pop)-|\.(?:set|delete|create|open)")
 """Cmdlets and methods that look up their own target, which gives the script no value."""
 
+_ON_CLUSTER = (requests.OnResource, requests.OnGroup, requests.OnNode, requests.OnService)
+_TIME = re.compile(r"\d+:\d\d(?::\d\d)?(?:[.,]\d+)?")
+"""A time of day in a message or a log, which every added command shifts."""
+
 _STOPPING = ("offline", "stop", "pause", "drain")
 
 
@@ -61,7 +65,10 @@ class Kind(StrEnum):
 
 
 class Effect(Struct, frozen=True):
-    """`what` is compared. `line`, `text` and `at` (microseconds) only say where it comes from."""
+    """`what` is compared. `line`, `text` and `at` (microseconds) only say where it comes from.
+
+    `remote`: a script has sent the command to another machine.
+    """
 
     kind: Kind
     what: object
@@ -71,6 +78,7 @@ class Effect(Struct, frozen=True):
     at: int = 0
     target: Target | None = None
     result: object = None
+    remote: bool = False
 
 
 class Run(Struct, frozen=True):
@@ -106,12 +114,17 @@ def _of_script(records: Sequence[Record]) -> Iterator[Effect]:
         match record.action:
             case Ran(name=name, arguments=arguments, node=node):
                 running = name
-                modelled = following is not None and isinstance(following.action, Enter | Look | Pause | Say)
-                if name and not (modelled or name in COMPUTING or _SILENT.fullmatch(name)):
+                modelled = following is not None and isinstance(following.action, Enter | Look | Pause)
+                arguments = tuple(_TIME.sub("", each) for each in arguments)
+                if name.startswith(("write-", "echo")):
+                    yield Effect(Kind.PRINT, (name, arguments), record.line, name)
+                elif name and not (modelled or name in COMPUTING or _SILENT.fullmatch(name)):
                     yield Effect(Kind.FIXED, (name, arguments, (node or record.node).lower()), record.line, name)
             case Enter(command=command, node=node):
                 running = running if _CHANGING.match(running) else ""
-                yield from _of_command(command, replace(record, node=node or record.node))
+                found = _of_command(command, replace(record, node=node or record.node))
+                remote = node is not None and (node != record.node or command.shell is requests.Shell.POWERSHELL)
+                yield from (replace(each, remote=remote) for each in found)
             case Look(command=command, node=node) if not _CHANGING.match(running):
                 found = _of_command(command, replace(record, node=node or record.node))
                 # Without a command, failsim itself looks up an owner or a state that a ticket mentions.
@@ -119,7 +132,7 @@ def _of_script(records: Sequence[Record]) -> Iterator[Effect]:
             case Pause(length=length):
                 yield Effect(Kind.WAIT, length, record.line, "a wait")
             case Say(output=output):
-                yield Effect(Kind.PRINT, _without_lines(output), record.line, output)
+                yield Effect(Kind.PRINT, _TIME.sub("", _without_lines(output)), record.line, output)
             case PassOver(text=text):
                 yield Effect(Kind.FIXED, _without_lines(text), record.line, text)
             case End(status=status):
@@ -175,6 +188,11 @@ def changes_in(run: Run) -> list[str]:
     """What a run changes in a registry or the cluster, on whichever node and however often."""
     changes = [each.what for each in run.effects if each.kind in (Kind.EDIT, Kind.CHECKPOINT, Kind.STOP, Kind.MOVE)]
     return sorted(set(map(repr, changes)))
+
+
+def changes_cluster(effect: Effect) -> bool:
+    """Whether an effect is a command that changes the state of a role, a service or a node."""
+    return isinstance(effect.what, tuple) and isinstance(effect.what[0], _ON_CLUSTER)
 
 
 def _only(effects: Iterable[Effect], kind: Kind) -> list[Effect]:
@@ -259,7 +277,7 @@ def _edits(effects: Sequence[Effect]) -> list[_Edit]:
 def _place(edit: Effect) -> tuple[KeyPath | None, str | None]:
     """The key and value that an edit changes; None where it may be several."""
     name = getattr(edit.what, "name", None)
-    return edit.target and edit.target.key, name and name.lower()
+    return edit.target.key if edit.target else None, name and name.lower()
 
 
 def _moved_too_far(before: Sequence[Effect], after: Sequence[Effect]) -> str:

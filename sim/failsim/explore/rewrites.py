@@ -15,7 +15,6 @@ from failsim.explore.barriers import name_of, nodes_in
 from failsim.quoting import quote_powershell
 from failsim.scenario.elsewhere import REMOTE, reg_sent
 from failsim.scenario.not_here import PROMPT
-from failsim.scenario.outline import within
 from failsim.scenario.rearranging import Procedure
 from failsim.shells.powershell.reading import read
 from failsim.shells.surroundings import SyntaxProblem
@@ -33,6 +32,7 @@ _COMPUTERS = re.compile(
     rf"\b(?:Invoke-Command|icm)\s+(?:[^{{]*?-(?:Comp\w*|Cn)\s+)?({_NAMES}(?:\s*,\s*{_NAMES})*)(?=\s)", re.I
 )
 _REMOTE_REG = re.compile(rf"{REMOTE.pattern}[^{{]*\{{[^}}]*\breg\b", re.IGNORECASE)
+_NAMED_BLOCK = re.compile(r"\s*\$(\w+)\s*=\s*\{")
 _SESSION = re.compile(r"-Session\s+", re.IGNORECASE)
 _WHAT_IF = re.compile(r"-WhatIf:(\$[\w:]+)", re.IGNORECASE)
 _CHAINED = re.compile(r"(?P<edit>(?:[^\"&|]|\"[^\"]*\"|(?<=>)&)*?)\s*(?P<by>\|\||&&)\s*(?P<rest>.*)")
@@ -55,13 +55,17 @@ def _words(text: str, command: tuple[Any, ...]) -> list[str]:
     return [text[start:end] for start, end in pairwise(starts)]
 
 
-def sent(procedure: Procedure, line: int, nodes: Sequence[str], *, keep: bool = False) -> dict[int, str] | None:
-    """The lines that change when an edit runs on these nodes; None if it cannot. `keep`: it also runs where it did."""
+def sent(procedure: Procedure, line: int, nodes: Sequence[str], *, keep: bool, remote: bool) -> dict[int, str] | None:
+    """The lines that change when an edit runs on these nodes; None if it cannot.
+
+    `keep`: it also runs where it did. `remote`: it runs on another machine already.
+    """
+    remote = remote or procedure.is_sent(line)
     text = procedure.lines[line]
-    made = None if _REMOTE_REG.search(text) or procedure.is_sent(line) else reg_sent(text, nodes)
+    made = None if _REMOTE_REG.search(text) or remote else reg_sent(text, nodes)
     if made is not None:
         return {line: f"{text}\n{_unmarked(made)}" if keep else made}
-    if REMOTE.search(text) or procedure.is_sent(line):
+    if REMOTE.search(text) or remote:
         return _retargeted(procedure, line, nodes, keep=keep)
     if procedure.shell == "powershell":
         whole = "\n".join(procedure.lines)
@@ -81,16 +85,18 @@ def sent(procedure: Procedure, line: int, nodes: Sequence[str], *, keep: bool = 
 
 def _retargeted(procedure: Procedure, line: int, nodes: Sequence[str], *, keep: bool) -> dict[int, str] | None:
     """The `Invoke-Command` around a line with other computer names. A remote block cannot reach a third machine."""
-    firsts = (part.first for part in within(procedure.root, line))
+    firsts = procedure.openings(line)
+    for name in [found[1] for at in (line, *firsts) if (found := _NAMED_BLOCK.match(procedure.lines[at]))]:
+        firsts += [at for at, text in enumerate(procedure.lines) if re.search(rf"\${name}\b", text, re.IGNORECASE)]
     plain = not keep and not re.search(r"-(?:Cred|Config|Auth)", "\n".join(procedure.lines), re.IGNORECASE)
     lines = {
         at: _SESSION.sub("-ComputerName ", procedure.lines[at]) if plain else procedure.lines[at]
         for at in (line, *firsts)
     }
-    found = next(((at, each) for at, text in lines.items() if (each := _COMPUTERS.search(text))), None)
-    if found is None or (keep and not re.fullmatch(r"[\w\s,'-]+|\$\w+(?:\.\w+)?", found[1][1])):
+    call = next(((at, each) for at, text in lines.items() if (each := _COMPUTERS.search(text))), None)
+    if call is None or (keep and not re.fullmatch(r"[\w\s,'-]+|\$\w+(?:\.\w+)?", call[1][1])):
         return None
-    at, names = found
+    at, names = call
     listed = ", ".join(map(_name, nodes))
     if keep:
         listed = (

@@ -158,7 +158,12 @@ class Procedure:
 
     def is_sent(self, line: int) -> bool:
         """Whether a line runs on another machine already: from there nobody reaches a third."""
-        return any(REMOTE.search(self.lines[part.first]) for part in within(self.root, line)[:-1])
+        return any(REMOTE.search(self.lines[at]) for at in self.openings(line))
+
+    def openings(self, line: int) -> list[int]:
+        """The lines that open the statements around a line, the outermost first."""
+        outer = within(self.root, line)[:-1]
+        return [at for part in outer for at in range(part.first, next(b[0].first for b in part.blocks if b))]
 
     # --- how it is done
 
