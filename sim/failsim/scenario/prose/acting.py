@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
+from failsim.quoting import quote_powershell
 from failsim.scenario.prose.lexicon import words_of
 from failsim.scenario.prose.naming import Thing, Token, tokens
 from failsim.scenario.prose.verbs import verbs_of
@@ -307,4 +308,4 @@ _WAITS = re.compile(
 
 def quoted(text: str) -> str:
     """A text as PowerShell has it; a number stays one."""
-    return text if re.fullmatch(r"\d+|0x[0-9a-fA-F]+", text) else "'" + text.replace("'", "''") + "'"
+    return text if re.fullmatch(r"\d+|0x[0-9a-fA-F]+", text) else quote_powershell(text, verbatim=True)
