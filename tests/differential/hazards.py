@@ -22,6 +22,8 @@ from tests.differential.generator import NODES, SETTINGS, Body, Place, Writer
 from tests.differential.pwsh import Condition
 
 PLOTS = {"offline": 6, "passive": 3, "moved": 1}
+SELDOM, USUALLY = (0,) * 9 + (1,), (0, 1, 1)
+"""Depths of nesting to choose from. They are small because the search for a fix grows quickly with a script."""
 WHAT_IF_LAYOUT = "powershell/layout/advanced"
 
 
@@ -44,15 +46,15 @@ class HazardWriter(Writer):
 
     def sequence(self, place: Place) -> str:
         def steps(inner: Place) -> str:
-            return self.surrounded(inner, lambda innermost: Writer.sequence(self, innermost), (0, 0, 0, 1))
+            return self.surrounded(inner, lambda innermost: Writer.sequence(self, innermost), SELDOM)
 
         return self.hazard("ending", place, steps)
 
     def step(self, kind: str, place: Place) -> str:
         if kind != "edit":
-            return self.surrounded(place, lambda inner: self.command(kind, inner), (0, 0, 0, 1))
+            return self.surrounded(place, lambda inner: self.command(kind, inner), SELDOM)
         flags = {"edit", "offline"} if place.state == "Offline" else {"edit"}
-        return self.surrounded(replace(place, flags=place.flags | flags), self.edit, (0, 1, 1, 1, 2))
+        return self.surrounded(replace(place, flags=place.flags | flags), self.edit, USUALLY)
 
     def edit(self, place: Place) -> str:
         """The edit that is lost."""
@@ -63,7 +65,7 @@ class HazardWriter(Writer):
         def change(inner: Place) -> str:
             return self.hazard("change", inner, lambda innermost: self.command("edit", innermost))
 
-        return self.nested(place, change, Random(place.path).choice((0, 0, 0, 1)))
+        return self.nested(place, change, Random(place.path).choice(SELDOM))
 
     def surrounded(self, place: Place, body: Body, depths: tuple[int, ...]) -> str:
         """The body inside a random number of hazards."""
