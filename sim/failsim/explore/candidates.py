@@ -260,7 +260,7 @@ class Candidates:
                 text = self._wrapped(gone, tool.remove(resource, key, asks=False), adds)
                 summary = f"remove the checkpoint of {resource} before {{lines}} and add it back afterwards"
                 if text is not None:
-                    yield Candidate(text, summary, tuple(gone), barrier=_machine_wide(keys))
+                    yield Candidate(text, summary, tuple(range(gone[0], gone[-1] + 1)), barrier=_machine_wide(keys))
 
     def _wrapped(self, gone: Sequence[int], remove: str, adds: Sequence[str]) -> str | None:
         procedure, lines = self.procedure, self.lines
