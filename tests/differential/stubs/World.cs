@@ -110,7 +110,8 @@ public static class World
     }
 
     // Runs code on a node, in a runspace of its own that sees only the given variables.
-    public static PSObject[] Run(string node, string code, object[] arguments, IDictionary variables)
+    // Its errors go to the list, if there is one.
+    public static PSObject[] Run(string node, string code, object[] arguments, IDictionary variables, List<ErrorRecord> errors = null)
     {
         var caller = Here;
         using var runspace = RunspaceFactory.CreateRunspace(SessionState);
@@ -126,7 +127,11 @@ public static class World
         using var shell = PowerShell.Create(runspace).AddScript(code);
         shell.Streams.Information.DataAdding += (_, added) => Observe("message", "", $"{added.ItemAdded}");
         shell.Streams.Warning.DataAdding += (_, added) => Observe("message", "", $"{added.ItemAdded}");
-        shell.Streams.Error.DataAdding += (_, added) => Observe("error", "", $"{added.ItemAdded}");
+        shell.Streams.Error.DataAdding += (_, added) =>
+        {
+            if (errors == null) Observe("error", "", $"{added.ItemAdded}");
+            else errors.Add((ErrorRecord)added.ItemAdded);
+        };
         foreach (var each in arguments ?? []) shell.AddArgument(each);
         Here = NodeNamed(node).Name;
         try { return shell.Invoke().ToArray(); }

@@ -180,11 +180,14 @@ function Invoke-Command {
     if ($PSCmdlet.ParameterSetName -eq 'Local') { return & $ScriptBlock @ArgumentList }
     $stubCode = if ($FilePath) { Get-Content -Raw $FilePath } else { "$ScriptBlock" }
     $stubUsing = @{}
-    foreach ($stubMatch in [regex]::Matches($stubCode, '(?i)\$using:(\w+)')) {
+    foreach ($stubMatch in [regex]::Matches($stubCode, '(?i)[$@]using:(\w+)')) {
         $stubUsing["using_$($stubMatch.Groups[1])"] = $PSCmdlet.GetVariableValue($stubMatch.Groups[1].Value)
     }
     foreach ($stubNode in $(if ($Session) { $Session.ComputerName } else { $ComputerName })) {
-        [Stubs.World]::Run($stubNode, ($stubCode -replace '\$using:', '$using_'), $ArgumentList, $stubUsing)
+        # A remote error is an error of this command, so the caller's $ErrorActionPreference applies.
+        $stubErrors = [Collections.Generic.List[Management.Automation.ErrorRecord]]::new()
+        [Stubs.World]::Run($stubNode, ($stubCode -replace '(?<=[$@])using:', 'using_'), $ArgumentList, $stubUsing, $stubErrors)
+        foreach ($stubError in $stubErrors) { $PSCmdlet.WriteError($stubError) }
     }
 }
 
