@@ -163,3 +163,11 @@ def test_messages_keep_their_order():
 def test_no_remote_call_is_nested_in_another(lines):
     found = fix("a.ps1", *lines, "Restart-Computer SCAN3 -Force -Wait", cluster=SCAN)
     assert found.text == "\n".join((*lines, "Restart-Computer SCAN3 -Force -Wait")).replace("SCAN3", "SCAN2", 1)
+
+
+def test_an_edit_stays_on_the_node_whose_key_is_exported_afterwards():
+    export = "reg export HKLM\\SOFTWARE\\Corvin after.reg /y"
+    found = fix("a.ps1", "Move-ClusterGroup 'Relay Role'", "Copy-Item E:\\Spool F:\\Spool", EDIT, export)
+    verdict = failsim.run(failsim.runbook("a.ps1", failsim.loads(MAIL), text=found.text))
+    assert not found.refusal
+    assert {write.node for write in verdict.writes} == set(verdict.begin.nodes)

@@ -288,7 +288,15 @@ def _moved_too_far(before: Sequence[Effect], after: Sequence[Effect]) -> str:
             return f"the edit would pass another effect: {_only(before, Kind.FIXED)[min(old.fixed, new.fixed)].text}"
         if new.stops > old.stops or new.moves > old.moves:
             return "the edit would take effect later than it does now"
+        for later in _only(before, Kind.FIXED)[old.fixed :]:
+            if later.node in old.nodes - new.nodes and _exports(later, old.effect):
+                return f"the edit would be missing from a backup: {later.text}"
     return ""
+
+
+def _exports(effect: Effect, edit: Effect) -> bool:
+    """Whether a fixed effect copies the edited key to a file: only `reg export` and `reg save` have a target."""
+    return effect.target is not None and (edit.target is None or effect.target.key.covers(edit.target.key))
 
 
 def _in_force_differently(before: Sequence[Effect], after: Sequence[Effect]) -> str:
