@@ -43,7 +43,7 @@ PRINTED = [
     ("100,000 seeds over the library, and their runs again, whoever makes them", "tests.explore.seeds 100000"),
     ("exit codes of scripts with planted losses, and of their safe twins", "tests.differential.survey 5000 --pwsh"),
     ("planted losses when an interpreter feature is disabled", "tests.differential.mutations 100"),
-    ("fixed scripts beside their originals in PowerShell", "tests.differential.fixes 1000 --first 100000"),
+    ("fixed scripts beside their originals in PowerShell", "tests.differential.fixes 1000 --first 200000"),
     ("what shrinking leaves of long random failures", "tests.explore.test_shrink 30"),
     ("what the random timelines reach, and differences", "tests.reference.test_reference 12000"),
     ("what following the advice does, by cause", "tests.quality.test_advice 3000"),
