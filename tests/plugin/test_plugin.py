@@ -260,7 +260,9 @@ def test_a_test_that_fails_tells_the_story_of_its_runs(project: Project) -> None
     )
     result = project.run()
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["*- failsim: near.yaml -*", "edit: lost (offline-edit)", "  Fix: make this change before *"])
+    result.stdout.fnmatch_lines(
+        ["*- failsim: near.yaml -*", "edit: lost (offline-edit)", "  Fix: make this change before *"]
+    )
 
 
 def test_the_fixture_names_a_file_that_is_not_there(project: Project) -> None:
