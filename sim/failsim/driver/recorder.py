@@ -15,16 +15,15 @@ class Recorder:
 
     `ledger`: by default one that knows what stands where and no more; whoever judges the run brings one that does too.
     `typed_on`: the node on which each command was typed, by its event's id.
-    `initial`: each node's registry when time starts.
+    `begin`: the first event, which has the initial registries and the expectations.
     """
 
-    __slots__ = ("_events", "_last", "expect", "initial", "ledger", "typed_on", "writes")
+    __slots__ = ("_events", "_last", "begin", "ledger", "typed_on", "writes")
 
     def __init__(self, begin: Begin, ledger: Callable[[Begin], Ledger] = Ledger) -> None:
         self._events: list[AnyEvent] = [begin]
         self._last = begin.id
-        self.initial = begin.registry
-        self.expect = begin.expect
+        self.begin = begin
         self.ledger = ledger(begin)
         self.typed_on: dict[int, str] = {}
         self.writes = 0
@@ -32,8 +31,7 @@ class Recorder:
     def copy(self) -> Recorder:
         """An independent recorder of the same history so far."""
         other = Recorder.__new__(Recorder)
-        other._events, other._last, other.initial = list(self._events), self._last, self.initial
-        other.expect = self.expect
+        other._events, other._last, other.begin = list(self._events), self._last, self.begin
         other.ledger, other.typed_on, other.writes = self.ledger.copy(), dict(self.typed_on), self.writes
         return other
 

@@ -143,7 +143,7 @@ def _interrupted(world: World, index: int) -> None:
     """A script has gone with its node. That leaves a procedure half done; other scenarios say what they expect."""
     playing, act = world.scripts[index], world.steps[index].act
     assert isinstance(act, Script)
-    invariant, where = world.recorder.expect.changes, Location(playing.machine.reached)
+    invariant, where = world.recorder.begin.expect.changes, Location(playing.machine.reached)
     why = f"{playing.node} loses power while the script runs, so the rest of it is not run"
     if invariant is Invariant.UNLESS_REJECTED:  # the failure is a disturbance, and the operator sees it
         _note(world, index, Entry(Status.NOT_REACHED, where, act.name, why))

@@ -110,7 +110,7 @@ def _assumed(world: World, node: str, key: KeyPath) -> tuple[Status, str, str]:
 
 
 def _is_left_out(world: World, node: str, key: KeyPath) -> bool:
-    if world.recorder.initial[node].at(key) is not None:
+    if world.recorder.begin.registry[node].at(key) is not None:
         return False
     described = _described(world, node)
     return described.is_left_out(key) and not _is_modelled(world, described, key)
@@ -126,4 +126,4 @@ def _is_modelled(world: World, described: Described, key: KeyPath) -> bool:
 
 def _described(world: World, node: str) -> Described:
     services = tuple(world.plan.service_name(name) for name in world.plan.resources)
-    return Described(world.recorder.initial[node], services, world.plan.collected.get(node))
+    return Described(world.recorder.begin.registry[node], services, world.plan.collected.get(node))
