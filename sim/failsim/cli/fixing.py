@@ -130,7 +130,7 @@ def _diff_bytes(old_name: str, new_name: str, saved: Saved, made: str, old: byte
 
 
 def _summary(result: Correction, saved: Saved, made: str) -> Iterator[str]:
-    """What was changed or why nothing could be, and what the user has to do before using the text."""
+    """The summary of the fix or the reason for refusing one, and any steps needed before using the text."""
     yield from (f"fix: {each}" for each in result.summary)
     if result.refusal:
         yield f"no safe fix: {result.refusal}"

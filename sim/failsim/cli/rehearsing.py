@@ -271,7 +271,7 @@ class _OutOfTrialsError(Exception):
 
 
 def _quick_correction(text: str, rehearse: Rehearse, policy: Policy | None) -> Correction | None:
-    """What `--fix` finds, or None if that takes more trials than a plain call should wait for."""
+    """The result of `--fix`, or None if it takes more trials than a plain call should wait for."""
     fewest, most = TRIALS
     left = iter(range(min(most, max(fewest, TRIAL_LINES // (text.count("\n") + 1)))))
 
@@ -287,7 +287,7 @@ def _quick_correction(text: str, rehearse: Rehearse, policy: Policy | None) -> C
 
 
 def recommendation(fixed: Correction) -> str:
-    """What `--fix` does to the procedure, or why it cannot fix it; empty if it finds nothing to fix."""
+    """The change that `--fix` makes, or the reason why it cannot; empty if it finds nothing to fix."""
     if fixed.refusal:
         return f"No safe fix: {fixed.refusal}."
     return f"Fix: {'; '.join(fixed.summary)}. --fix prints the corrected procedure." if fixed.summary else ""

@@ -80,7 +80,7 @@ class Unread(msgspec.Struct, frozen=True):
 
 
 class Local(msgspec.Struct):
-    """What was collected of one node's registry: `tops` are the keys that were taken whole.
+    """The collected part of one node's registry: `tops` are the keys that were taken whole.
 
     `disputed`: the values, by key and name, on which two of its files disagree, each with the file that was read later.
     """

@@ -1,4 +1,4 @@
-"""What a fix must not touch, whichever way the procedure's conditions turn out.
+"""The statements that a fix must not touch, whichever way the procedure's conditions turn out.
 
 A trace shows one run. A guard that is not taken, or a backup behind a switch, leaves no effect in it, so these checks
 read the text. In scripts they use an allow-list: any other command is a barrier.
@@ -25,13 +25,13 @@ _STOPS_OR_WAITS = re.compile(
     r"|ping|echo|\.(?:to\w+|trim\w*|split|replace|substring|contains|startswith|endswith|format|join|getenumerator"
     r"|min|max|add(?:seconds|minutes))"
 )
-"""What an edit may pass, besides commands that only compute."""
+"""Commands that an edit may move past, besides commands that only compute."""
 
 _EDITS = re.compile(
     r"(?:set|new|remove|clear|rename|get)-item(?:property(?:value)?)?|(?:copy|move)-itemproperty|get-childitem|test-path"
     r"|(?:push|pop)-location|reg|regedit|\.(?:[gs]etvalue|delete\w+|createsubkey|open\w+key|close|dispose|shouldprocess)"
 )
-"""What may move as a part of an edit."""
+"""Commands that may move as part of an edit."""
 
 _JUMPS = ("throw", "exit", "return", "break", "continue", "goto")
 _LISTS = ("get-clusternode", "get-clustergroup")

@@ -52,7 +52,7 @@ _STOPPING = ("offline", "stop", "pause", "drain")
 
 
 class Kind(StrEnum):
-    """What an effect is, which decides how it may differ."""
+    """The kind of an effect, which decides how it may differ."""
 
     EDIT = "edit"
     READ = "read"
@@ -185,7 +185,7 @@ def difference(old: Run, new: Run, *, reads: bool = True) -> str:
 
 
 def changes_in(run: Run) -> list[str]:
-    """What a run changes in a registry or the cluster, on whichever node and however often."""
+    """A run's changes to a registry or the cluster, on whichever node and however often."""
     changes = [each.what for each in run.effects if each.kind in (Kind.EDIT, Kind.CHECKPOINT, Kind.STOP, Kind.MOVE)]
     return sorted(set(map(repr, changes)))
 

@@ -131,7 +131,7 @@ def _possible_owners(plan: ClusterPlan, role: str) -> Iterator[str]:
 def _problem(
     node: str, scenario: Scenario, verdict: Verdict, explore: Callable[[Scenario], Check] | None
 ) -> OtherOwner | None:
-    """What goes wrong with this owner; None: nothing does."""
+    """The problem with this owner; None if there is none."""
     if verdict.passed is False:
         failure = verdict.failed[0]
         write = None if failure.write is None else verdict.writes[failure.write]

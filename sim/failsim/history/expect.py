@@ -10,7 +10,7 @@ from failsim.registry import KeyPath, Value
 
 
 class Invariant(StrEnum):
-    """What a procedure requires of all its changes, in every run.
+    """The requirement on all changes of a procedure, in every run.
 
     `survive`: every write survives, and no command that changes something is rejected.
     `survive-unless-rejected`: the same, but commands may be rejected, because whoever runs them sees the error.
@@ -65,4 +65,4 @@ class Expect(msgspec.Struct, frozen=True, kw_only=True):
 
 
 PROCEDURE = Expect(changes=Invariant.SURVIVE)
-"""What every procedure expects. In a scenario file it is `expect: {changes: survive}`."""
+"""The expectation of every procedure. In a scenario file it is `expect: {changes: survive}`."""

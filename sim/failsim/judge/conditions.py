@@ -1,4 +1,4 @@
-"""What a pass depends on: the node that owns a role when the procedure starts."""
+"""The conditions of a pass: the node that owns a role when the procedure starts."""
 
 from __future__ import annotations
 

@@ -44,7 +44,7 @@ def has_data(image: Image, key: KeyPath, event: events.Write) -> bool:
 
 
 def content_of(event: events.Write) -> Content:
-    """What a write changes and to what; equal for the same edit on two nodes."""
+    """The target and new data of a write; equal for the same edit on two nodes."""
     return cell(event.key, event.value), data_of(event)
 
 

@@ -19,7 +19,7 @@ MASKED = "superseded by a later change, but it would not have been kept otherwis
 
 
 class Subject(StrEnum):
-    """What a failure is about: a key of `expect:`, a rejected command, or a step that did not complete."""
+    """The subject of a failure: a key of `expect:`, a rejected command, or a step that did not complete."""
 
     STEPS = "steps"
     WRITES = "writes"

@@ -59,7 +59,7 @@ def without_writes(verdict: Verdict) -> str:
 
 
 def depends(condition: OwnerCondition) -> str:
-    """What an owner condition says, up to its guard."""
+    """The text of an owner condition, without its guard."""
     role, untried = condition.role, enumerated(list(condition.untried)) if condition.untried else ""
     if not condition.others:
         return f"Not checked with {role} on {untried}; --any-owner checks every owner."

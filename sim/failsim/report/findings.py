@@ -75,7 +75,7 @@ def of_schedules(
 
 
 def notes(assumptions: Iterable[Entry], conditions: Iterable[OwnerCondition] = ()) -> list[Finding]:
-    """What a result rests on. These are kept apart from findings, because a CI may fail on any finding."""
+    """The assumptions of a result. These are kept apart from findings, because a CI may fail on any finding."""
     owners = (Finding(TOP, OWNER, account.in_a_line(each)) for each in conditions)
     return [*_of_entries(assumptions, ASSUMED), *owners]
 

@@ -1,4 +1,4 @@
-"""What kind of text a procedure is: its file name tells, or else its lines do."""
+"""Detects the kind of a procedure, by its file name or else by its lines."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ _DECIDES = {
 
 
 def detect(text: str, file: str, surroundings: Surroundings, *, line_by_line: bool = True) -> Detected:
-    """What a text is. `line_by_line` False: reading it as plain commands has failed, so a shell is preferred."""
+    """Classify a text. `line_by_line` False: reading it as plain commands has failed, so a shell is preferred."""
     named = _ENDINGS.get(PureWindowsPath(file).suffix.lower())
     if named is not None and not _is_pasted_session(text, Form(named)):
         return Detected(Form(named), text, is_file=True)

@@ -19,7 +19,7 @@ HIDDEN_DATA = Reason(
 
 
 class Described(Struct, frozen=True):
-    """What is known of one node's registry. All keys are physical.
+    """The known part of one node's registry. All keys are physical.
 
     `listed`: its tree in the scenario. `collected`: the keys that were read from it completely, including those that
     turned out to be absent; None: the scenario was not collected.

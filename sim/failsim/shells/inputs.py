@@ -1,4 +1,4 @@
-"""What the user supplies to a script without editing it."""
+"""Inputs that the user supplies to a script without editing it."""
 
 from __future__ import annotations
 

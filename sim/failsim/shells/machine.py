@@ -115,7 +115,7 @@ Ask = Enter | Look | Pause | Clock | Say | PassOver | Note | End
 
 
 def nested(asked: Ask, caller: Location) -> Ask:
-    """What a nested shell asks for, with its location as seen from the shell that started it at `caller`."""
+    """A nested shell's request, with its location as seen from the shell that started it at `caller`."""
     if isinstance(asked, Note):
         return Note(replace(asked.entry, location=asked.entry.location.within(caller)))
     if isinstance(asked, Enter | PassOver):

@@ -93,7 +93,7 @@ class Surroundings(Struct, frozen=True):
         return None if data is None else Beside(data, self.code_page)
 
     def described(self, node: str | None = None) -> Described:
-        """What is known of a node's registry; by default, of the node on which the script runs."""
+        """The known part of a node's registry; by default, of the node on which the script runs."""
         listed = EMPTY if self.registry is None else self.registry
         return Described(listed, tuple(self.names.services), self.collected.get(node or self.node))
 

@@ -22,7 +22,7 @@ from failsim.report.talk import NO_TALK, TAKEN, Talk
 
 
 class _Mark(NamedTuple):
-    """What became of a line. `kind`: its class in the style sheet."""
+    """The outcome of a line. `kind`: its class in the style sheet."""
 
     kind: str
     outcome: str

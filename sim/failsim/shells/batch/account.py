@@ -43,7 +43,7 @@ class Source(Struct, frozen=True):
 
 
 class Evidence(Struct, frozen=True):
-    """What became of the points of one source; every field but `called_at` holds sets of points.
+    """The evidence for the points of one source; every field but `called_at` holds sets of points.
 
     `ahead`: changes that were neither read nor jumped over. `pending`: read, and still without evidence.
     `reported`: on a line that a `PassOver` has named. `called_at`: the procedure's line that led here last.

@@ -62,7 +62,7 @@ class Text(Struct, frozen=True):
 
     @property
     def source(self) -> Source:
-        """What the account knows this text by."""
+        """The identity of this text in the account."""
         return Source(self.lines, self.file, self.line)
 
     def location(self, line: int) -> Location:

@@ -82,7 +82,7 @@ class _Closing:
         return bool(bodies) and not any(bodies)
 
     def _status(self, evidence: Evidence, number: int, seen: frozenset[str]) -> Finding | None:
-        """What became of any point. `seen`: the functions whose callers are being examined."""
+        """The status of any point. `seen`: the functions whose callers are being examined."""
         if why := reason_for(number, evidence.missed):
             return Status.UNRESOLVED, why
         if evidence.executed >> number & 1:

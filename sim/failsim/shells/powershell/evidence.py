@@ -21,7 +21,7 @@ class Cause(Struct, frozen=True):
 
 
 class Evidence:
-    """What became of the points of one text. Each attribute that is an integer is a set of points.
+    """The evidence for the points of one text. Each attribute that is an integer is a set of points.
 
     `suspects`: the points that could change a registry, a service or the cluster. `covered`: those with any evidence.
     `owed`: those of the bodies that were entered, which all need evidence. `skipped` and `missed`: the reasons.

@@ -115,7 +115,7 @@ def around(shell: Shell, node: str | None = None) -> Surroundings:
 
 
 def not_modelled(path: str) -> Unknown:
-    """What a drive such as `Cert:` holds."""
+    """The contents of a drive such as `Cert:`."""
     return Unknown(f"depends on {path}, which is on a drive that is not modelled")
 
 

@@ -113,7 +113,7 @@ class Shell:
         raise NotImplementedError
 
     def evidence_of(self, source: Compiler) -> Evidence:
-        """What has become of the points of a text so far."""
+        """The evidence for the points of a text so far."""
         found = self.evidence.get(source.identity)
         if found is None:
             found = self.evidence[source.identity] = Evidence(source)
