@@ -273,8 +273,8 @@ def _extent(case: Case, lines: Sequence[str | Do]) -> str:
         return ""
     verified = case.verified(Change(instead=tuple(lines)), SCHEDULES)
     if verified.breaks is not None:
-        return "it is kept in this schedule, not in every one"
-    return "" if verified.complete else f"it is kept in {verified.schedules} schedules; not checked beyond"
+        return "works with this timing, but not with every timing"
+    return "" if verified.complete else f"works with the {verified.schedules} timings tested; others were not checked"
 
 
 def _shown(case: Case, lines: Sequence[str | Do]) -> tuple[str, ...]:

@@ -71,7 +71,7 @@ class Cure(msgspec.Struct, frozen=True, kw_only=True):
     smaller: str = ""
 
     def __repr__(self) -> str:
-        return f"<cure: {self.sentence}>"
+        return f"<fix: {self.sentence}>"
 
     def to_json(self) -> dict[str, Any]:
         """The change as a document; times in seconds."""
@@ -122,7 +122,7 @@ def blame(
     run = _repeated(scenario, seed, policy, until)
     lost = [write for write in run.verdict.writes[label] if write.fate in GONE]
     if not lost:
-        raise ValueError(f"nothing of '{label}' is lost or stranded: there is nothing to blame anybody for")
+        raise ValueError(f"step '{label}' has no lost or stranded write, so there is nothing to fix")
     return _smallest(Case(run, lost), schedules)
 
 
@@ -305,26 +305,24 @@ def sentence(case: Case, change: Change, costs: tuple[str, ...]) -> str:
     """The change in words, which go on from 'would have been kept'."""
     said = []
     if change.node is not None:
-        said.append(f"on {change.node} instead of on {case.lost[0].node}")
+        said.append(f"if made on {change.node} instead of {case.lost[0].node}")
     if change.at is not None:
         shift = change.at - case.when
         said.append(
-            f"{clock(abs(shift))} {'later' if shift > 0 else 'earlier'}, "
-            f"at {clock(change.at)} instead of at {clock(case.when)}{_border(case.verdict, change.at, shift > 0)}"
+            f"if made {clock(abs(shift))} {'later' if shift > 0 else 'earlier'}, "
+            f"at {clock(change.at)} instead of {clock(case.when)}{_border(case.verdict, change.at, shift > 0)}"
         )
     if change.before:
-        said.append(f"after {_quoted(change.before)}")
+        said.append(f"if preceded by {_quoted(change.before)}")
     if change.after:
-        said.append(f"followed by {_quoted(change.after)}")
+        said.append(f"if followed by {_quoted(change.after)}")
     if change.before or change.after:
         said[-1] += f" {Tool(case.verdict.begin.profile).shell.phrase}"
     if change.engine:
-        said.append(f"with an engine that {change.engine[0].replace('_', ' ')}")
+        said.append(f"with the engine setting '{change.engine[0]}: true'")
     if change.policy is not None:
-        said.append(f"under the policy {change.policy}")
-    if costs:
-        said.append(f"at the cost of {_quoted(costs)}")
-    return ", ".join(said)
+        said.append(f"with the {change.policy} policy")
+    return " and ".join(said) + (f", but this breaks {_quoted(costs)}" if costs else "")
 
 
 def _border(verdict: Verdict, at: int, later: bool) -> str:
@@ -340,12 +338,12 @@ def _happening(event: events.AnyEvent) -> str | None:
             return f"{resource} is {state} on {node}"
         case events.NodeState(state=state, node=node):
             return f"{node} is {state}"
-        case events.Saved(resource=resource, version=version):
-            return f"version {version} of {resource} is saved"
-        case events.Restored(resource=resource, version=version, node=node):
-            return f"version {version} of {resource} is restored on {node}"
+        case events.Saved(resource=resource):
+            return f"the checkpoint of {resource} is saved"
+        case events.Restored(resource=resource, node=node):
+            return f"the checkpoint of {resource} is restored on {node}"
         case events.Fault(fault=fault):
-            return f"the fault {fault}"
+            return f"the {fault} fault"
     return None
 
 

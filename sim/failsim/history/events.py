@@ -154,7 +154,7 @@ class Completed(Event, frozen=True, kw_only=True, tag="completed"):
     output: str
 
 
-NO_COMMAND = "it is no command, and what it changes or counts on is not known"
+NO_COMMAND = "not a recognized command, so its effect is unknown"
 """Why a sentence of a ticket was passed over."""
 
 CHANGED_NOTHING = "changed nothing"

@@ -42,8 +42,8 @@ from failsim.judge.tool import TOOLS, Tool
 from failsim.quoting import TargetShell
 from failsim.registry import KeyPath, Win32, as_typed, physical
 
-NO_COMMAND = "No command would have helped."
-NO_COMMAND_KNOWN = "No command would have helped, as far as the rules know: none was tried."
+NO_COMMAND = "No command was found that would keep this change."
+NO_COMMAND_KNOWN = "No known fix applies to this change; no alternatives were tested."
 
 CURED = (Cause.WATCH_ENDED, Cause.OFFLINE_EDIT, Cause.WRONG_NODE, Cause.PENDING_EDIT)
 """The causes that a better procedure cures; the others are accidents, or somebody else's doing."""
@@ -97,16 +97,16 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
 
     def _how_far(self) -> str:
         if not self.tried:
-            return "by the rules, not tried"
-        until = ["it stands until it is replaced"] if self.fate is Fate.SUPERSEDED else []
-        paid = ["at the cost of " + " and ".join(f"'{cost}'" for cost in self.costs)] if self.costs else []
-        return ", ".join((*until, *([self.extent] if self.extent else []), *paid))
+            return "not tested"
+        until = ["the change is kept until a later one overwrites it"] if self.fate is Fate.SUPERSEDED else []
+        paid = ["this breaks " + " and ".join(f"'{cost}'" for cost in self.costs)] if self.costs else []
+        return "; ".join((*until, *([self.extent] if self.extent else []), *paid))
 
     def heading(self, fate: Fate | None) -> str:
         """What stands above the commands, for a write of that fate (None: for writes of several)."""
-        asked = "To protect it, type" if fate is Fate.UNPROTECTED else "Instead, type"
+        asked = "Fix: to protect the change, run this" if fate is Fate.UNPROTECTED else "Fix: run this instead"
         if self.fix:
-            how = "Type" if fate is Fate.UNPROTECTED else "If the order cannot change, type this instead"
+            how = "Run this" if fate is Fate.UNPROTECTED else "If you cannot change the order, run this instead"
             asked = f"Fix: {self.fix}. {how}"
         where = f" on {self.node}" if self.node is not None else ""
         where += f" {self.shell.phrase}" if self.shell else ""
@@ -120,7 +120,7 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
             return (f"Fix: {self.fix}.",)
         if not self.tried:
             return (NO_COMMAND_KNOWN,)
-        return (*([f"It would have been kept {self.otherwise}."] if self.otherwise else []), NO_COMMAND)
+        return (*([f"The change would have been kept {self.otherwise}."] if self.otherwise else []), NO_COMMAND)
 
     def to_json(self) -> dict[str, Any]:
         """How far the commands can be relied on, as a document."""
@@ -302,12 +302,12 @@ def going_on(reading: Reading, write: int, commands: Sequence[str]) -> str:
     made = reading.commands[reading.writes[write][1].command]
     later = (each for each in reading.commands.values() if each.id > made.id and each.by == events.OPERATOR)
     following = next((each for each in later if (each.step, each.label) != (made.step, made.label)), None)
-    left = f"{' and '.join(stopped)} {'is' if len(stopped) == 1 else 'are'} offline then, as before"
+    left = f"{' and '.join(stopped)} {'is' if len(stopped) == 1 else 'are'} offline again afterward"
     if following is None:
         return left
     in_procedure = reading.begin.expect.changes is not None  # whose labels are its lines
     line = following.label if in_procedure and following.label else f"'{following.label or following.text}'"
-    return f"{left}: go on with {line}"
+    return f"{left}; continue with {line}"
 
 
 def cured(reading: Reading) -> tuple[Cause, ...]:

@@ -84,7 +84,8 @@ class Amiss(msgspec.Struct):
         back = [monitor.courses[write].event for write in event.undone]
         back = [each for each in back if each.change is Change.DELETE]
         if back:
-            self._find(AnomalyKind.RESURRECTED, event, f"{enumerated([place(each) for each in back])} came back")
+            places = enumerated([place(each) for each in back])
+            self._find(AnomalyKind.RESURRECTED, event, f"{places} reappeared after being deleted")
         if isinstance(event, events.Restored):
             save = self.saves.get((event.resource, event.key, event.version))
             if save is not None:
@@ -108,7 +109,7 @@ class Amiss(msgspec.Struct):
         if missed:
             self.missed.update(missed)
             places = enumerated([*dict.fromkeys(place(monitor.courses[write].event) for write in sorted(missed))])
-            self._find(AnomalyKind.STALE_READ, event, f"{event.resource} started without the newest write of {places}")
+            self._find(AnomalyKind.STALE_READ, event, f"{event.resource} started without the latest change to {places}")
 
     def _find(self, kind: AnomalyKind, event: events.Event, detail: str) -> None:
         self.found = (*self.found, Anomaly(kind, event.at, event.node, detail))
@@ -146,8 +147,8 @@ def _torn(monitor: Monitor, ended_at: int) -> Iterator[Anomaly]:
     for at, save in used.values():
         for step, missing in torn(monitor, save):
             names = enumerated([place(monitor.courses[write].event) for write in missing])
-            held_by = f"version {save.version} of {save.key} for {save.resource}"
-            detail = f"{held_by} holds part of step {step}, without {names}"
+            held_by = f"version {save.version} of the checkpoint of {save.resource} ({save.key})"
+            detail = f"{held_by} contains only part of step {step}; missing: {names}"
             yield Anomaly(AnomalyKind.TORN_SAVE, at, save.node, detail)
 
 
@@ -176,5 +177,5 @@ def _diverged(monitor: Monitor, ended_at: int) -> Iterator[Anomaly]:
     for event in seen.values():
         held = [monitor.nodes[node].value_at(event.key, event.value) for node in owners(monitor, event)]
         if any(each != held[0] for each in held):
-            detail = f"{place(event)} is covered by no checkpoint and differs between the nodes"
+            detail = f"{place(event)} differs between nodes, and no checkpoint covers it"
             yield Anomaly(AnomalyKind.DIVERGED, ended_at, None, detail)

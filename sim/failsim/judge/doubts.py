@@ -52,7 +52,7 @@ def left_out(history: Sequence[AnyEvent]) -> dict[int, str]:
             case events.Write(rejected=False):
                 written.append(event.key)
     return {
-        at: f"The checkpoint of {resource} on {as_typed(key)} is not added again: no later change there is protected."
+        at: f"The checkpoint of {resource} on {as_typed(key)} is never added back, so later changes are unprotected."
         for (resource, key), at in gone.items()
         if any(physical(key).covers(each) for each in written)
     }
@@ -67,18 +67,19 @@ def _doubt(ledger: Ledger, event: events.Write) -> str | None:
     there = tree.at(event.key)
     if there is None:
         key = meant(tree, event.key)
-        return None if key is None else f"There was no key {as_typed(event.key)}, but {as_typed(key)}: is that meant?"
+        return None if key is None else f"The key {as_typed(event.key)} did not exist. Did you mean {as_typed(key)}?"
     before = there.value(event.value)
     if before is None:
         name = _like(event.value, (name for name, _ in there.values.items()))
-        return None if name is None else f"There was no value {event.value}, but {name}: is that meant?"
+        return None if name is None else f"The value {event.value} did not exist. Did you mean {name}?"
     return _retyped(event.value, before, event.data)
 
 
 def _retyped(name: str, before: Value, after: Value) -> str | None:
     if before.type == after.type or (before.type, after.type) == WIDER:
         return None
-    return f"{name or '(default)'} changes from {type_name(before.type)} to {type_name(after.type)}: is that meant?"
+    types = f"from {type_name(before.type)} to {type_name(after.type)}"
+    return f"{name or '(default)'} changes type {types}. Is that intended?"
 
 
 def meant(tree: KeyTree, key: KeyPath) -> KeyPath | None:
@@ -103,7 +104,7 @@ def unheard_of(begin: Begin, key: KeyPath) -> KeyPath | None:
 def of_another_cluster(begin: Begin, key: KeyPath) -> str | None:
     """What is asked of a key of which nobody knows whose it is."""
     top = unheard_of(begin, key)
-    return None if top is None else f"No node has anything of {as_typed(top)}: is this the right cluster?"
+    return None if top is None else f"{as_typed(top)} does not exist on any node. Is this the right cluster?"
 
 
 def _like(name: str, names: Iterable[str]) -> str | None:

@@ -25,8 +25,8 @@ from failsim.registry import as_typed, physical
 def of_misfit(found: events.Misfit) -> str:
     """What in its registry a process could not live with."""
     name = found.value or "(default)"
-    there = f"{name} is not there" if found.found is None else f"{name} = {found.found.show()}"
-    return f"{there}; it needs {_wanted(found)}"
+    there = f"{name} is missing" if found.found is None else f"{name} = {found.found.show()}"
+    return f"{there} (must be {_wanted(found)})"
 
 
 def _wanted(found: events.Misfit) -> str:
@@ -43,7 +43,7 @@ def why(reading: Reading, write: int, judged: Judged) -> tuple[str, ...]:
     match judged.fate:
         case Fate.REJECTED:
             error = monitor.refused[event.command]
-            story.append(f"The command failed with {error.name} ({error.number}): nothing changed.")
+            story.append(f"The command failed with {error.name} ({error.number}), so nothing changed.")
         case Fate.UNPROTECTED:
             asked = of_another_cluster(monitor.begin, event.key)
             story += [] if asked is None else [asked]
@@ -56,10 +56,10 @@ def why(reading: Reading, write: int, judged: Judged) -> tuple[str, ...]:
         case Fate.SUPERSEDED:
             other = course.replaced
             assert other is not None
-            story.append(f"At {clock(other.at)} {_who(monitor, other)} replaced it by {_what(other)} on {other.node}.")
+            story.append(f"At {clock(other.at)}, {_who(monitor, other)} {_replaced(other)} on {other.node}.")
             story += _masked(reading, course, judged) if judged.masked else ()
         case Fate.LOST | Fate.STRANDED if judged.held_by is not None:
-            story += _partly_held(reading, course, judged)
+            story += _partly_held(course, judged)
         case Fate.LOST | Fate.STRANDED | Fate.PENDING if monitor.in_database(event.key):
             story += why_database.lost(monitor, course, judged)
         case Fate.LOST | Fate.STRANDED | Fate.PENDING:
@@ -69,18 +69,18 @@ def why(reading: Reading, write: int, judged: Judged) -> tuple[str, ...]:
 
 def _who(monitor: Monitor, event: events.Write) -> str:
     by = monitor.commands[event.command].by
-    return "an operator" if by == events.OPERATOR else f"{by} itself"
+    return "an operator" if by == events.OPERATOR else by
 
 
-def _what(event: events.Write) -> str:
+def _replaced(event: events.Write) -> str:
     match event.change:
         case Change.SET:
             assert event.data is not None
-            return event.data.show()
+            return f"overwrote it with {event.data.show()}"
         case Change.CREATE:
-            return "a new key"
+            return "created the key again"
         case Change.DELETE:
-            return "nothing (it was deleted)"
+            return "deleted it"
 
 
 def _made(monitor: Monitor, event: events.Write) -> str:
@@ -89,40 +89,39 @@ def _made(monitor: Monitor, event: events.Write) -> str:
         verb = {Change.SET: "tried to set", Change.CREATE: "tried to create", Change.DELETE: "tried to delete"}[
             event.change
         ]
-    to = f" to {_what(event)}" if event.change is Change.SET else ""
-    return f"At {clock(event.at)} {_who(monitor, event)} {verb} {place(event)}{to} on {event.node}."
+    to = f" to {event.data.show()}" if event.change is Change.SET and event.data is not None else ""
+    return f"At {clock(event.at)}, {_who(monitor, event)} {verb} {place(event)}{to} on {event.node}."
 
 
 def _unprotected(monitor: Monitor, event: events.Write) -> str:
     others = [node for node in owners(monitor, event) if node != event.node]
     without = lacking(monitor, event)
     if 0 < len(without) < len(others) and event.node not in without:
-        return f"No checkpoint covers {as_typed(event.key)}, and {' and '.join(without)} can come to run without it."
+        return f"No checkpoint covers {as_typed(event.key)}, and the change is missing on {' and '.join(without)}."
+    alone = f"the change exists only on {event.node} and does not follow a failover"
     if monitor.covering(event):
-        return f"At the end no checkpoint covers {as_typed(event.key)}: the change lives on {event.node} alone."
-    alone = f"the change lives on {event.node} alone, and no failover takes it along"
-    return f"No checkpoint covers {as_typed(event.key)}: {alone}."
+        return f"No checkpoint covers {as_typed(event.key)} at the end, so {alone}."
+    return f"No checkpoint covers {as_typed(event.key)}, so {alone}."
 
 
 def _kept(monitor: Monitor, course: Course) -> str:
     if monitor.in_database(course.event.key):
-        return "The cluster database holds it, which every member shares."
+        return "The change is in the cluster database, which all nodes share."
     if not monitor.is_covered(course.event):
         return _everywhere(monitor, course.event)
     save = course.saved
     if isinstance(save, events.Saved):
-        store = monitor.begin.store
         return (
-            f"At {clock(save.at)} version {save.version} of the checkpoint of {save.resource} held it "
-            f"{'in' if 'database' in store else 'on'} {store}: it follows every failover."
+            f"At {clock(save.at)}, the cluster saved the change in the checkpoint of {save.resource}, "
+            "so it survives a failover."
         )
-    return "The checkpoint holds equal data, so it follows every failover."
+    return "The checkpoint already contains the same data, so the change survives a failover."
 
 
 def _everywhere(monitor: Monitor, event: events.Write) -> str:
     service, nodes = service_of(monitor, event.key), owners(monitor, event)
-    which = "every node has it" if service is None else f"{' and '.join(nodes)} can own {service}, and have it"
-    return f"No checkpoint covers {as_typed(event.key)}: {which}, so that a failover changes nothing."
+    where = "every node" if service is None else f"every possible owner of {service} ({', '.join(nodes)})"
+    return f"No checkpoint covers {as_typed(event.key)}, but the change is on {where}, so it survives a failover."
 
 
 def _deaths(reading: Reading, event: events.Write) -> list[str]:
@@ -140,10 +139,10 @@ def _died(resource: str, deaths: list[events.ProcessEnded]) -> str:
     first, last = deaths[0], deaths[-1]
     assert first.misfit is not None
     nodes = " and ".join(sorted({str(each.node) for each in deaths}))
-    needs = f"the process of {resource} died of it, which needs {_wanted(first.misfit)}"
+    reason = f"because this value must be {_wanted(first.misfit)}"
     if len(deaths) == 1:
-        return f"At {clock(first.at)} {needs}."
-    return f"From {clock(first.at)} to {clock(last.at)} {needs}: {len(deaths)} times, on {nodes}."
+        return f"At {clock(first.at)}, {resource} failed {reason}."
+    return f"From {clock(first.at)} to {clock(last.at)}, {resource} failed {len(deaths)} times on {nodes} {reason}."
 
 
 def _lost(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
@@ -153,14 +152,14 @@ def _lost(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
     yield _circumstance(reading, course, resource)
     yield from _accident(reading, course, resource, judged.cause)
     if judged.fate is Fate.PENDING:
-        yield "When the run ends no completed save holds it: it is on its way, or was never noticed."
+        yield "The change is not saved when the run ends: the save is still in progress, or it never started."
     elif course.undone is None and judged.cause is not Cause.RESTORE_FAILED:
         yield (
-            f"At the end it still stands on {course.event.node} alone: the next time {resource} comes online there "
-            "undoes it, and no other node ever sees it."
+            f"The change exists only on {course.event.node}. It will be reverted the next time {resource} "
+            "comes online there."
         )
     elif course.undone is not None:
-        yield _undone(reading, course.undone)
+        yield _undone(course.undone)
         yield from _kept_aside(reading, course.event, course.undone)
 
 
@@ -171,12 +170,12 @@ def _masked(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
     yield "The cluster did not save this change or the one that replaced it, so it would not have survived a failover."
 
 
-def _partly_held(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
+def _partly_held(course: Course, judged: Judged) -> Iterator[str]:
     """One checkpoint has the write, and another one that covers the same key does not."""
     other = judged.resource
-    yield f"The checkpoint of {judged.held_by} has the change, but {other} also checkpoints this key and does not."
+    yield f"The change is in the checkpoint of {judged.held_by}, but not in the checkpoint of {other} for the same key."
     if isinstance(course.undone, events.Restored):
-        yield _undone(reading, course.undone)
+        yield _undone(course.undone)
     else:
         yield f"When {other} comes online on a node that has the change, the cluster restores the old data over it."
 
@@ -187,10 +186,10 @@ def _unknown(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
     assert resource is not None
     yield _circumstance(reading, course, resource)
     yield (
-        f"Whether the checkpoint of {resource} has the same is not known: {resource} was offline when time started, "
-        "and its image is assumed to hold what its owner had. If it holds something else, that replaces the change."
+        f"The contents of the checkpoint of {resource} are unknown, because the resource was offline at the start. "
+        "If the checkpoint has different data, the change is reverted."
     )
-    yield f"To know it, bring {resource} online and collect the cluster again: what its host has then is what it holds."
+    yield f"To find out what the checkpoint contains, bring {resource} online and collect the cluster again."
 
 
 def _kept_aside(reading: Reading, event: events.Write, undoing: events.Event) -> Iterator[str]:
@@ -198,33 +197,34 @@ def _kept_aside(reading: Reading, event: events.Write, undoing: events.Event) ->
     kept = reading.aside.get(event.write)
     if isinstance(undoing, events.Restored) and kept is not None and kept.node == undoing.node:
         host = f"on the node where {undoing.resource} is online"
-        yield f"The change was kept aside first: typed {host}, 'reg import {kept.file}' brings it back."
+        yield f"The change was backed up first. To recover it, run 'reg import {kept.file}' {host}."
 
 
 def _circumstance(reading: Reading, course: Course, resource: str) -> str:
     """What the resource was doing when the write was made."""
     (state, host), event = course.situation(resource), course.event
     if state == ONLINE and host == event.node and not reading.begin.engine["saves_on_change"]:
-        return f"{resource} was online there, but this cluster's engine does not watch (saves_on_change: false)."
+        return f"{resource} was online, but this cluster does not save changes as they happen (saves_on_change: false)."
     if state == ONLINE and host == event.node and resource in course.unwatched:
         ended = course.unwatched[resource]
         if event.change is Change.DELETE and event.command in ended.because:
             return (
-                f"{resource} was online there, but with {ended.key} went its watch: the checkpoint still has the key, "
-                "and brings it back."
+                f"{resource} was online, but deleting {ended.key} stopped the cluster from monitoring it. "
+                "The checkpoint still contains the key."
             )
         return (
-            f"{resource} was online there, but {ended.key} had been deleted at {clock(ended.at)}: of the key that was "
-            f"made in its place nothing is captured until {resource} comes online again."
+            f"{resource} was online, but {ended.key} was deleted at {clock(ended.at)}. The cluster does not save "
+            f"changes to the re-created key until {resource} comes online again."
         )
     if state == ONLINE and host == event.node:
-        return f"{resource} was online there, so the change was watched."
+        return f"{resource} was online on {host}, so the cluster was monitoring the key."
     if state in PENDING and host == event.node:
         doing = "coming online" if state == "OnlinePending" else "going offline"
-        return f"{resource} was just {doing} there, in a gap in which no save was to catch it."
+        return f"{resource} was {doing} at that moment, so the cluster did not save the change."
     if state in (ONLINE, *PENDING):
-        return f"{resource} was on {host}, so nothing watched {as_typed(event.key)} on {event.node}."
-    return f"{resource} was online on no node ({state}), so nothing watched {as_typed(event.key)}."
+        return f"{host} owned {resource}, so the cluster did not save the change made on {event.node}."
+    down = {"Offline": "offline", "Failed": "in the Failed state"}.get(state, f"not online ({state})")
+    return f"{resource} was {down}, so the cluster did not save the change."
 
 
 def _accident(reading: Reading, course: Course, resource: str, cause: Cause | None) -> Iterator[str]:
@@ -233,29 +233,29 @@ def _accident(reading: Reading, course: Course, resource: str, cause: Cause | No
         case Cause.UNSAVED:
             gone = course.outrun.get(resource)
             if isinstance(gone, events.NodeState):
-                yield f"At {clock(gone.at)} the cluster service of {gone.node} was gone before a save held it."
+                yield f"At {clock(gone.at)}, the Cluster service on {gone.node} stopped before saving the change."
             elif gone is not None:
-                after = "" if reading.begin.engine["saves_on_failure"] else ", and a failure saves nothing"
-                yield f"At {clock(gone.at)} {resource} failed before a save held it{after}."
+                after = "" if reading.begin.engine["saves_on_failure"] else " A failure does not trigger a save."
+                yield f"At {clock(gone.at)}, {resource} failed before the change was saved.{after}"
             else:
-                yield "No save held it before the resource stopped."
+                yield "The resource stopped before the change was saved."
         case Cause.SAVE_FAILED:
             failed = course.failed or course.unread[resource]
-            yield f"At {clock(failed.at)} the save failed with {failed.error.name} ({failed.error.number})."
+            yield f"At {clock(failed.at)}, the save failed with {failed.error.name} ({failed.error.number})."
         case Cause.CHECKPOINT_DAMAGED:
             damage = course.damaged
             assert isinstance(damage, events.ImageDamaged)
-            yield f"At {clock(damage.at)} the image that held it was damaged (version {damage.version})."
+            yield f"At {clock(damage.at)}, the checkpoint that contained the change was damaged."
         case Cause.RESTORE_FAILED:
-            yield from _not_restored(course, resource, "runs")
+            yield from _not_restored(course, resource)
         case Cause.CHECKPOINT_ROLLED_BACK if _saved_over(course):
-            yield from _not_restored(course, resource, "ran")
+            yield from _not_restored(course, resource)
         case Cause.CHECKPOINT_ROLLED_BACK:
             anew = course.displaced
             assert anew is not None
-            yield f"At {clock(anew.at)} the checkpoint was taken anew on {anew.node}, whose registry did not have it."
+            yield f"At {clock(anew.at)}, the checkpoint was overwritten from {anew.node}, which lacked the change."
         case Cause.SHARED_KEY:
-            yield f"The checkpoint of {resource} held it, but another resource checkpoints the same key."
+            yield f"The change was in the checkpoint of {resource}, but another resource checkpoints the same key."
         case _:
             pass
 
@@ -266,30 +266,30 @@ def _saved_over(course: Course) -> bool:
     return failed is not None and save is not None and (save.node, save.id > failed.id) == (failed.node, True)
 
 
-def _not_restored(course: Course, resource: str, runs: str) -> Iterator[str]:
-    """A restore that failed, and what came of it; `runs`: whether it does so there now, or did."""
+def _not_restored(course: Course, resource: str) -> Iterator[str]:
+    """A restore that failed, and what came of it."""
     failed = course.unrestored
     assert failed is not None
     error = f"{failed.error.name} ({failed.error.number}), event 1024"
     yield (
-        f"The checkpoint of {resource} held it. At {clock(failed.at)} {failed.node} could not restore it: {error}; "
-        f"{resource} {runs} there on what that node had."
+        f"The change was saved, but at {clock(failed.at)}, {failed.node} could not restore the checkpoint: {error}. "
+        f"{resource} started with the local registry data of {failed.node}."
     )
     if course.displaced is None:
-        yield f"The next save on {failed.node} puts that over the checkpoint."
+        yield f"The next save on {failed.node} will overwrite the checkpoint with that data."
     else:
-        yield f"At {clock(course.displaced.at)} a save put that over the checkpoint."
+        yield f"At {clock(course.displaced.at)}, the cluster overwrote the checkpoint with that data."
 
 
-def _undone(reading: Reading, undoing: events.Event) -> str:
+def _undone(undoing: events.Event) -> str:
     match undoing:
         case events.Restored():
             return (
-                f"At {clock(undoing.at)}, when {undoing.resource} came online, {undoing.node} restored version "
-                f"{undoing.version} of {undoing.key} from {reading.begin.store}, which does not hold it."
+                f"At {clock(undoing.at)}, {undoing.resource} came online on {undoing.node}, and the cluster restored "
+                "its checkpoint over the change."
             )
         case events.HiveReverted(to="flush"):
-            return f"At {clock(undoing.at)} {undoing.node} lost power before its registry was flushed to its own disk."
+            return f"At {clock(undoing.at)}, {undoing.node} lost power before the change was written to disk."
         case events.HiveReverted():
-            return f"At {clock(undoing.at)} the disk of {undoing.node} was gone, and the only copy with it."
+            return f"At {clock(undoing.at)}, {undoing.node} lost its disk, which had the only copy of the change."
     raise AssertionError(f"event {undoing.id} undoes nothing")

@@ -21,22 +21,22 @@ def lost(monitor: Monitor, course: Course, judged: Judged) -> Iterator[str]:
     if course.undone is not None:
         yield _undone(course.undone)
     elif judged.fate is Fate.PENDING:
-        yield f"At the end it stands in the copy of {node}, a member, and other members do not have it."
+        yield f"When the run ends, {node} has the change, but other active nodes do not."
     else:
         yield (
-            f"At the end it still stands in the copy of {node}, and the cluster database does not hold it: the next "
-            "start of the cluster service there undoes it."
+            f"The change exists only in the database copy on {node}. It will be reverted the next time the "
+            "Cluster service starts there."
         )
 
 
 def _reach(monitor: Monitor, event: events.Write) -> str:
     """Whose copies it was made in, and whether the quorum disk heard of it."""
     if is_local(monitor, event):
-        return f"reg.exe changed the copy of the cluster database on {event.node} alone: no other member was told."
+        return f"Editing the registry changed the cluster database only on {event.node}, not on the other nodes."
     nodes = " and ".join(event.nodes or (str(event.node),))
     if event.logged:
-        return f"A global update made it in the copy of {nodes}, and the quorum log had it."
-    return f"A global update made it in the copy of {nodes}; the quorum log was off."
+        return f"The cluster updated its database on {nodes} and recorded the change in the quorum log."
+    return f"The cluster updated its database on {nodes}, but quorum logging was off."
 
 
 def _accident(course: Course, cause: Cause | None) -> Iterator[str]:
@@ -45,18 +45,18 @@ def _accident(course: Course, cause: Cause | None) -> Iterator[str]:
         case Cause.UNSAVED if QUORUM in course.outrun:
             down = course.outrun[QUORUM]
             yield (
-                f"At {clock(down.at)} the cluster service of {down.node} was gone before a checkpoint of the database "
-                "held it."
+                f"At {clock(down.at)}, the Cluster service on {down.node} stopped before the change was saved to "
+                "the quorum disk."
             )
         case Cause.CHECKPOINT_DAMAGED:
             damage = course.damaged
             assert isinstance(damage, events.DatabaseDamaged)
-            yield f"At {clock(damage.at)} {damage.file} was damaged on the quorum disk, which had held it."
+            yield f"At {clock(damage.at)}, {damage.file} on the quorum disk, which contained the change, was damaged."
         case Cause.CHECKPOINT_ROLLED_BACK if course.displaced is not None:
             save = course.displaced
             yield (
-                f"At {clock(save.at)} {save.node} took a checkpoint of the database from its own copy, which did not "
-                "have it."
+                f"At {clock(save.at)}, {save.node} saved its own copy of the database to the quorum disk. That copy "
+                "did not contain the change."
             )
         case _:
             pass
@@ -66,14 +66,14 @@ def _undone(undoing: events.Event) -> str:
     match undoing:
         case events.DatabaseLoaded(sponsor=None):
             return (
-                f"At {clock(undoing.at)} {undoing.node} formed the cluster from the checkpoint and the log on the "
-                "quorum disk, which do not hold it."
+                f"At {clock(undoing.at)}, {undoing.node} formed the cluster from the checkpoint and the log on the "
+                "quorum disk, which do not contain the change."
             )
         case events.DatabaseLoaded():
             return (
-                f"At {clock(undoing.at)} {undoing.node} joined and took the cluster database of {undoing.sponsor}, "
-                "which does not hold it."
+                f"At {clock(undoing.at)}, {undoing.node} joined and copied the database from {undoing.sponsor}, "
+                "which does not have the change."
             )
         case events.HiveReverted():
-            return f"At {clock(undoing.at)} the disk of {undoing.node} was gone, and the only copy with it."
+            return f"At {clock(undoing.at)}, {undoing.node} lost its disk, which had the only copy of the change."
     raise AssertionError(f"event {undoing.id} undoes nothing in the cluster database")
