@@ -8,6 +8,7 @@ carries results only.
 from __future__ import annotations
 
 import gc
+import os
 import sys
 from collections import UserDict
 from importlib import import_module
@@ -17,84 +18,57 @@ import click
 from failsim import __version__
 from failsim.cli.ending import Ending
 
-COMMANDS = {
-    "audit": (
-        "auditing",
-        "A real cluster as it was collected: which settings on its nodes will the next failover undo?",
-    ),
-    "blame": (
-        "exploring",
-        "The smallest change that would have kept each lost write: another node, another time, a command, a setting.",
-    ),
-    "check": (
-        "exploring",
-        "Explore every schedule of a scenario: can a write be lost, and what is the shortest way to it?",
-    ),
-    "collector": (
-        "auditing",
-        "The PowerShell script that collects a real cluster from one node, reading only, for 'audit'.",
-    ),
-    "compare": ("reporting", "Put runs side by side on a web page that moves them in time together."),
-    "demo": (
-        "demonstrating",
-        "A change gets lost before your eyes: how, why, and the cure that works. Needs no file.",
-    ),
-    "fidelity": (
-        "referring",
-        "What of this is the product's word and what is assumed: every clause, its source, and how to set it "
-        "otherwise.",
-    ),
-    "hive": (
-        "hive",
-        "Look into hive files (checkpoint images, saved hives) and .reg files, compare and convert them.",
-    ),
-    "import": (
-        "importing",
-        "A scenario of a real cluster, as it was collected: for every question that you have on it.",
-    ),
-    "live": ("live", "Run a scenario on real processes and files, and judge it as 'run' does."),
-    "profile": (
-        "referring",
-        "The numbers of a generation of the product, each with its source; without one, where the generations differ.",
-    ),
-    "replay": (
-        "replaying",
-        "Repeat the run that a token means, exactly; 'run', 'sweep', 'check' and tests print tokens.",
-    ),
-    "report": (
-        "reporting",
-        "Run scenarios and write what others read: a web page, a ticket, CI's test results, a trace, a figure.",
-    ),
-    "run": ("running", "Run scenarios once each: what became of every write, why, and what to do instead."),
-    "runbook": (
-        "rehearsing",
-        "Type a text of commands on a cluster, line by line: does every change survive the next failover?",
-    ),
-    "schema": (
-        "referring",
-        "The JSON Schema of the scenario language, for editors; or of a line of a history, for your tools.",
-    ),
-    "sweep": (
-        "exploring",
-        "Run a scenario with seeds 0 to N-1: what shares of the runs come to what, and the first seed of each.",
-    ),
+GROUPS = {
+    "Check a change": {
+        "runbook": ("rehearsing", "Check whether a script's registry changes survive a failover"),
+    },
+    "Get started": {
+        "demo": ("demonstrating", "Show how a registry change gets lost, and how to fix it"),
+        "examples": ("examples", "List or copy the example scenarios and scripts"),
+    },
+    "Work with a real cluster": {
+        "collector": ("auditing", "Print a read-only PowerShell script that collects cluster data"),
+        "audit": ("auditing", "Find registry settings that the next failover will revert"),
+        "import": ("importing", "Convert a collected cluster to a scenario file"),
+        "hive": ("hive", "Show, compare and convert registry hives and .reg files"),
+    },
+    "Simulate a scenario (a YAML file with a cluster, steps and failures)": {
+        "run": ("running", "Run scenarios and show what happens to each registry change"),
+        "check": ("exploring", "Check a scenario against every possible timing"),
+        "sweep": ("exploring", "Run a scenario with many random timings and count the outcomes"),
+        "blame": ("exploring", "Find the smallest change that prevents each loss"),
+        "replay": ("replaying", "Repeat a run exactly from its replay token"),
+        "live": ("live", "Run a scenario with real processes and files (Linux only)"),
+    },
+    "Share results": {
+        "report": ("reporting", "Run scenarios and write HTML, Markdown, JUnit and other reports"),
+        "compare": ("reporting", "Show several runs side by side on a web page"),
+    },
+    "Reference": {
+        "fidelity": ("referring", "List which behavior Microsoft documents and which is assumed"),
+        "profile": ("referring", "Show the timeouts and defaults of each Windows Server version"),
+        "schema": ("referring", "Print the JSON Schema of scenario files or history files"),
+    },
 }
-"""Where each command is, and how its own help begins: that the list in `--help` needs none of these files."""
+"""Each command's module and the first words of its help, by task, so that `--help` imports none of the modules."""
+
+COMMANDS = {name: entry for group in GROUPS.values() for name, entry in group.items()}
 
 EPILOG = """\b
 Examples:
-  failsim demo                       a change gets lost, and why; the cure
-  failsim demo --scenario my.yaml    the same as a file, to make yours of
-  failsim run my.yaml                timeline, verdicts, what to type instead
-  failsim run scenarios/*.yaml       regression tests: status 1 if one fails
-  failsim run my.yaml --json         the verdict for your tools
-  failsim run my.yaml --images disk  the quorum disk's files
-  failsim check my.yaml              can the change be lost at all?
-  failsim blame my.yaml              what would have kept it
-  failsim runbook change.txt --cluster my.yaml
-                                     which line of your procedure is undone?
-  failsim report my.yaml --out out   page, Markdown, JUnit, trace, figure
-  failsim schema                     completion and checks in your editor
+  failsim demo                           see a change get lost
+  failsim runbook change.ps1 --cluster cluster.yaml
+                                         check a script before you run it
+  failsim examples --copy scenarios      copy the examples to a folder
+  failsim run scenarios/*.yaml           run all of them
+  failsim runbook --help                 show the options of a command
+
+\b
+Exit codes:
+  0  pass
+  1  fail: a change is lost, or a scenario's expectation is not met
+  2  invalid input or command line
+  3  inconclusive: failsim could not analyze everything
 """
 
 
@@ -124,18 +98,38 @@ LISTED = _Commands({name: click.Command(name, help=begins) for name, (_, begins)
 
 class _Failsim(Ending):
     def format_commands(self, _: click.Context, formatter: click.HelpFormatter) -> None:
-        """The list of commands, without a look into any of them, and each said to its end."""
-        rows = [(name, begins) for name, (_, begins) in sorted(COMMANDS.items())]
-        with formatter.section("Commands"):
-            formatter.write_dl(rows)
+        """List the commands by task, aligned across the groups, without importing any."""
+        width = max(map(len, COMMANDS))
+        for task, group in GROUPS.items():
+            with formatter.section(task):
+                formatter.write_dl([(name.ljust(width), summary) for name, (_, summary) in group.items()])
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Put the commands before the options."""
+        self.format_commands(ctx, formatter)
+        click.Command.format_options(self, ctx, formatter)
 
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """The command that is called; a scenario in its place is told what runs it."""
-        if args[0].lower().endswith((".yaml", ".yml")):
-            ctx.fail(f"{args[0]!r} is no command, and 'failsim run {args[0]}' runs it")
+        """Find the command, or suggest one for a typo or a file name."""
+        name = args[0]
+        if name not in COMMANDS and not name.startswith("-") and not ctx.resilient_parsing:
+            ctx.fail(f"unknown command '{name}'{_suggestion(name)}")
         return super().resolve_command(ctx, args)
+
+
+def _suggestion(name: str) -> str:
+    """What to type instead of an unknown command, starting with `; `; empty if nothing is close."""
+    from difflib import get_close_matches  # noqa: PLC0415 - --help must start quickly
+
+    from failsim.scenario.misplaced import next_step  # noqa: PLC0415
+
+    is_file = os.path.isfile(name) or bool(os.path.splitext(name)[1])
+    close = [] if is_file else get_close_matches(name.lower(), [*COMMANDS, "--help", "--version"], n=1)
+    if close and (not os.path.isdir(name) or name.lower() in close[0]):
+        return f"; did you mean '{close[0]}'?"
+    return f"; {next_step(name)}" if is_file or (name and os.path.isdir(name)) else ""
 
 
 @click.group(
@@ -146,8 +140,9 @@ class _Failsim(Ending):
 )
 @click.version_option(__version__, prog_name="failsim", message="%(prog)s %(version)s")
 def main() -> None:
-    """Will my registry change survive the next failover?
+    """Check whether a registry change on a Windows failover cluster survives the next failover.
 
-    failsim runs a cluster, its registry checkpoints and your commands in simulated time, and tells of every write
-    whether it survives, who undid it, and what to type instead.
+    A cluster keeps saved copies (checkpoints) of some registry keys and restores them when a resource comes online,
+    which can silently revert your change. failsim simulates this and reports which changes are lost, why, and how to
+    fix it. It never connects to a real cluster.
     """

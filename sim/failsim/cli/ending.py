@@ -47,7 +47,8 @@ class Ending(click.Group):
         except click.ClickException as error:
             context = getattr(error, "ctx", None)
             called = "failsim" if context is None else context.command_path
-            fail(f"failsim: {error.format_message().rstrip('.')}; see '{called} --help'")
+            message = error.format_message().rstrip(".")
+            fail(f"failsim: {message}{' See' if message.endswith('?') else '; see'} '{called} --help'")
         except click.Abort:
             _interrupted(INTERRUPTED)
         except MemoryError:

@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 
 import yaml
 from failsim.protection import protect
+from failsim.scenario.misplaced import SCENARIO_SUFFIXES
 from failsim.scenario.yaml_mistakes import mistake
 
 SIZE_LIMIT = 4 << 20
@@ -101,16 +102,13 @@ def item_of(data: Any) -> Item:
 
 
 class Kind(NamedTuple):
-    """What a file would be, in words, and how the names of such files end. `of_folder`: what makes one of a folder."""
+    """A kind of input file: a sentence that describes it, and its usual extensions."""
 
     words: str
     suffixes: tuple[str, ...]
-    of_folder: str = ""
 
 
-SCENARIO_FILE = Kind(
-    "a scenario is a YAML file", (".yaml", ".yml"), ", and 'failsim import' makes one of a collected cluster"
-)
+SCENARIO_FILE = Kind("a scenario is a YAML file", SCENARIO_SUFFIXES)
 
 
 def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
@@ -120,13 +118,13 @@ def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
     if any("\ud800" <= char <= "\udfff" for char in file):  # bytes that Python could not read as text (PEP 383)
         raise ScenarioError(file, 1, 1, "has a name that is no text here, and histories name their file; rename it")
     if path.is_dir():
-        raise ScenarioError(file, 1, 1, f"is a folder; {kind.words}{kind.of_folder}")
+        raise ScenarioError(file, 1, 1, f"expected a file, found a folder; {kind.words}")
     protect(path)
     try:
         with path.open("rb") as opened:
             data = opened.read(SIZE_LIMIT + 1)  # never more: a device has no size, and may have no end
     except FileNotFoundError:
-        raise ScenarioError(file, 1, 1, f"no such file{_there(path, kind.suffixes)}") from None
+        raise ScenarioError(file, 1, 1, f"file not found{_there(path, kind.suffixes)}") from None
     except (OSError, ValueError) as error:  # ValueError: no name of a file (it has a NUL)
         reason = getattr(error, "strerror", None) or error
         raise ScenarioError(file, 1, 1, f"cannot be read ({reason}); name another") from None
@@ -268,6 +266,12 @@ def quoted(text: object, width: int = 60) -> str:
     """The user's own text between quotes, shortened."""
     shown = one_line(str(text))
     return f"'{shown}'" if len(shown) <= width else f"'{shown[: width - 3]}...'"
+
+
+def one_of(words: Iterable[object]) -> str:
+    """`a, b or c`."""
+    *others, last = map(str, words)
+    return f"{', '.join(others)} or {last}" if others else last
 
 
 def nearest(word: str, known: Iterable[str]) -> str:

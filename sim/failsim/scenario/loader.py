@@ -8,15 +8,17 @@ Errors: `ScenarioError`. Nothing is written, and no file outside the scenario's 
 
 from __future__ import annotations
 
+import os
 from hashlib import sha256
 from pathlib import Path
 
-from failsim.scenario.document import Item, compose, read_bytes
+from failsim.scenario.document import Item, ScenarioError, compose, read_bytes
 from failsim.scenario.loading.cluster import cluster
 from failsim.scenario.loading.expectations import expect, labelled
 from failsim.scenario.loading.registries import checkpointed, healthy, registry
 from failsim.scenario.loading.source import Source, entries, pairs
 from failsim.scenario.loading.steps import Steps
+from failsim.scenario.misplaced import is_misplaced, next_step
 from failsim.scenario.model import Scenario
 from failsim.scenario.schema import check
 from failsim.text import WESTERN, is_code_page
@@ -28,8 +30,15 @@ NO_FILE = "<scenario>"
 
 def load(path: str | Path) -> Scenario:
     """The scenario in a file. Raises ScenarioError."""
-    file = str(path)
-    return loads(read_bytes(Path(path), file), file=file, folder=Path(path).parent)
+    file, data = str(path), None
+    try:
+        data = read_bytes(Path(path), file)
+        return loads(data, file=file, folder=Path(path).parent)
+    except ScenarioError:
+        if file and is_misplaced(Path(path), data):
+            problem = "expected a YAML scenario or cluster file" + (", found a folder" if os.path.isdir(file) else "")
+            raise ScenarioError(file, 1, 1, f"{problem}; {next_step(file)}") from None
+        raise
 
 
 def loads(text: str | bytes, *, file: str = NO_FILE, folder: Path | None = None) -> Scenario:
@@ -49,7 +58,7 @@ def of_document(document: Item, folder: Path | None = None) -> Scenario:
 
 
 def _scenario(source: Source, document: Item, digest: str) -> Scenario:
-    cluster_item, title, about = document.value["cluster"], document.value["scenario"], document.get("about")
+    cluster_item, title, about = document.value["cluster"], document.get("scenario"), document.get("about")
     source.code_page = _code_page(source, cluster_item.get("code_page"))
     plan = cluster(source, cluster_item)
     registries = registry(source, plan, document.get("registry"))
@@ -62,7 +71,7 @@ def _scenario(source: Source, document: Item, digest: str) -> Scenario:
     may = tuple(steps.may(item) for item in entries(document.get("may")))
     expected = expect(source, steps, document.get("expect"))
     return Scenario(
-        title=" ".join(title.value.split()),
+        title=f"Cluster with nodes {', '.join(plan.nodes)}" if title is None else " ".join(title.value.split()),
         about="" if about is None else " ".join(about.value.split()),
         cluster=plan,
         registry=registries,
@@ -85,5 +94,5 @@ def _code_page(source: Source, item: Item | None) -> int:
     if item is None:
         return WESTERN
     if not is_code_page(item.value):
-        raise source.fail(item, f"{item.value} is no code page of Windows; 1250, 1251 or 932 would be")
+        raise source.fail(item, f"unknown Windows code page {item.value}; use one such as 1250, 1251 or 932")
     return int(item.value)

@@ -17,11 +17,14 @@ from failsim.cluster.state import State
 from failsim.cluster.votes import Model
 from failsim.history.expect import Invariant
 from failsim.history.verdict import AnomalyKind, Cause, Fate
-from failsim.scenario.document import Item, ScenarioError, nearest, quoted
+from failsim.scenario.document import Item, ScenarioError, nearest, one_of, quoted
 from failsim.scenario.model import FaultKind
 from failsim.scenario.times import PATTERN, meant
 
 Schema = dict[str, Any]
+
+RELEASES = {release: profile for profile, generation in GENERATIONS.items() for release in generation.releases}
+"""The profile of each Windows Server version."""
 
 TEXT: Schema = {"type": "string"}
 WORD: Schema = {"type": "string", "minLength": 1}
@@ -287,7 +290,7 @@ SCENARIO = _object(
         ),
         "expect": EXPECT,
     },
-    required=("scenario", "cluster"),
+    required=("cluster",),
     what="a scenario of failsim",
 )
 
@@ -317,6 +320,9 @@ _NAMES = {
 
 def check(item: Item, file: str, described: Schema = SCENARIO, where: str = "the scenario") -> None:
     """Raise ScenarioError at the first place that is not as the schema says."""
+    if described is CLUSTER["properties"]["profile"] and (release := release_in(str(item.value))):
+        problem = f"'profile' must be {one_of(Profile)}; for Windows Server {release}, write 'release: {release}'"
+        raise ScenarioError(file, item.line, item.column, problem)
     if "anyOf" in described:
         alternatives = _alternatives(described)
         fitting = [each for each in alternatives if _fits(item, each)]
@@ -335,6 +341,12 @@ def check(item: Item, file: str, described: Schema = SCENARIO, where: str = "the
         _check_array(item, file, described, where)
     else:
         _check_scalar(item, file, described, where)
+
+
+def release_in(text: str) -> str | None:
+    """The release that a text such as `Server 2012R2` ends with."""
+    squeezed = re.sub(r"[\s_-]", "", text).lower()
+    return next((each for each in RELEASES if squeezed.endswith(each.replace(" ", "").lower())), None)
 
 
 def _alternatives(described: Schema) -> list[Schema]:

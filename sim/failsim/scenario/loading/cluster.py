@@ -10,20 +10,19 @@ from failsim.cluster.application import Between, Need, OneOf, Reads
 from failsim.cluster.clocks import NodeClock
 from failsim.cluster.network import DEFAULT, Role
 from failsim.cluster.plan import ClusterPlan, GroupPlan, Policy, QuorumPlan, ResourcePlan, ResourceType
-from failsim.cluster.profile import COUNTS, GENERATIONS, PERIODS, Profile, Span, Window, release_of, timing
+from failsim.cluster.profile import COUNTS, PERIODS, Profile, Span, Window, release_of, timing
 from failsim.cluster.state import State
 from failsim.cluster.votes import Model
 from failsim.registry import KeyPath, Value
-from failsim.scenario.document import Item, nearest, quoted
+from failsim.scenario.document import Item, nearest, one_of, quoted
 from failsim.scenario.loading.source import Source, entries, one_or_more, pairs
+from failsim.scenario.schema import RELEASES, release_in
 from failsim.scenario.words import find
 
 
 def cluster(source: Source, item: Item) -> ClusterPlan:
     """The cluster as it is set up when time starts."""
-    profile_item = item.get("profile")
-    profile = Profile.NT4 if profile_item is None else Profile(profile_item.value)
-    release = _release(source, item.get("release"), profile)
+    profile, release = _version(source, item.get("profile"), item.get("release"))
     nodes = source.unique(item.value["nodes"], "node")
     groups, resources = _groups(source, item, nodes)
     policy_item, clock_item, name_item = item.get("policy"), item.get("starts_at"), item.get("name")
@@ -298,14 +297,21 @@ def _clocks(source: Source, item: Item | None, nodes: tuple[str, ...]) -> dict[s
     return found
 
 
-def _release(source: Source, item: Item | None, profile: Profile) -> str:
-    if item is None:
-        return release_of(profile)
-    named, known = str(item.value), GENERATIONS[profile].releases
-    if named not in known:
-        problem = f"profile '{profile}' has no release {quoted(named)}; it has {' or '.join(map(quoted, known))}"
-        raise source.fail(item, problem)
-    return named
+def _version(source: Source, profile_item: Item | None, release_item: Item | None) -> tuple[Profile, str]:
+    """The profile and the release. A release alone implies its profile."""
+    stated = None if profile_item is None else Profile(profile_item.value)
+    if release_item is None:
+        return stated or Profile.NT4, release_of(stated or Profile.NT4)
+    release = str(release_item.value)
+    if release not in RELEASES:
+        meant = release_in(release)
+        hint = f"did you mean '{meant}'?" if meant else f"must be {one_of(RELEASES)}"
+        raise source.fail(release_item, f"unknown release {quoted(release)}; {hint}")
+    profile = RELEASES[release]
+    if stated not in (None, profile):
+        problem = f"release '{release}' belongs to profile '{profile}', not '{stated}'; remove the 'profile' key"
+        raise source.fail(release_item, problem)
+    return profile, release
 
 
 def _times(source: Source, item: Item | None) -> dict[str, Span]:

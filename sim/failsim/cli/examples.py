@@ -1,0 +1,104 @@
+"""`failsim examples`: list and copy the bundled scenarios."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from pathlib import Path
+
+import click
+from failsim.cli import options
+from failsim.cli.ending import fail
+from failsim.report.terminal import console, printable, say
+from failsim.scenario.document import compose, nearest, quoted
+
+_PACKAGE = Path(__file__).resolve().parent.parent
+_FOLDERS = (_PACKAGE / "data" / "scenarios", _PACKAGE.parent.parent / "scenarios")
+"""Where the examples are in a wheel, and in a checkout."""
+
+
+@click.command(
+    epilog=options.examples(
+        ("failsim examples", "list all examples"),
+        ("failsim examples --copy scenarios", "copy all to the folder 'scenarios'"),
+        ("failsim examples offline-edit --copy .", "copy one to the current folder"),
+    )
+)
+@click.argument("names", nargs=-1, metavar="[NAME]...")
+@click.option("--copy", "folder", metavar="DIR", help="Copy the examples to DIR, creating it if needed.")
+def examples(names: Sequence[str], folder: str | None) -> None:
+    """List or copy the example scenarios and scripts.
+
+    NAME selects an example; the default is all of them. --copy also copies the files that an example needs. It never
+    overwrites a file: if DIR has a different file with the same name, nothing is copied.
+    """
+    files = _bundled()
+    known = {Path(name).stem: name for name in files if name.endswith((".yaml", ".txt"))}
+    chosen = list(dict.fromkeys(_file_of(name, known) for name in names)) or list(known.values())
+    if folder is None:
+        _list({name: _title(name, files[name]) for name in chosen})
+    else:
+        _copy({name: files[name] for name in (_with_needed(chosen, files) if names else files)}, Path(folder))
+
+
+def _bundled() -> dict[str, bytes]:
+    folder = next((each for each in _FOLDERS if each.is_dir()), None)
+    if folder is None:
+        fail("failsim: the examples are missing from this installation; reinstall failsim")
+    return {path.name: path.read_bytes() for path in sorted(folder.iterdir()) if path.is_file()}
+
+
+def _file_of(name: str, known: dict[str, str]) -> str:
+    """The file of an example that is named with or without its extension."""
+    if name.lower() in known.values():
+        return name.lower()
+    if name.lower() not in known:
+        close = nearest(name, known)
+        hint = close if close.endswith("?") else "; 'failsim examples' lists them"
+        fail(f"failsim: unknown example {quoted(name)}{hint}")
+    return known[name.lower()]
+
+
+def _title(name: str, data: bytes) -> str:
+    """A scenario's title, or the comment on the first line of a script."""
+    if name.endswith(".yaml"):
+        return " ".join(compose(data, name).value["scenario"].value.split())
+    return data.decode("utf-8").splitlines()[0].removeprefix("rem ")
+
+
+def _list(titles: dict[str, str]) -> None:
+    out, width = console(), max(map(len, titles))
+    for name, title in titles.items():
+        if out.is_terminal:
+            say(out, name, style="bold")
+            say(out, title, indent=4)
+        else:  # one line each, for findstr and grep
+            click.echo(printable(f"{name:{width}}  {title}", out))
+
+
+def _with_needed(chosen: list[str], files: dict[str, bytes]) -> list[str]:
+    """The chosen files, followed by the bundled files that they name, directly or not."""
+    found = list(chosen)
+    for name in found:  # the list grows
+        words = set(re.findall(r"[\w-]+\.\w+", files[name].decode("latin-1")))
+        found += [other for other in files if other in words and other not in found]
+    return found
+
+
+def _copy(files: dict[str, bytes], folder: Path) -> None:
+    try:
+        if folder.exists() and not folder.is_dir():
+            fail(f"{folder}: not a folder; pass a folder to --copy")
+        new = [name for name in files if not (folder / name).exists() and not (folder / name).is_symlink()]
+        for name, data in files.items():
+            path = folder / name
+            if name not in new and not (path.is_file() and path.read_bytes() == data):
+                fail(f"{path}: differs from the example, so nothing was copied; rename it or choose another folder")
+        folder.mkdir(parents=True, exist_ok=True)
+        for name in new:
+            with (folder / name).open("xb") as file:
+                file.write(files[name])
+    except OSError as error:
+        fail(f"{error.filename or folder}: cannot copy the examples ({error.strerror}); choose another folder")
+    same = f" ({len(files) - len(new)} already up to date)" if len(new) < len(files) else ""
+    say(console(), f"Copied {len(new)} file{'' if len(new) == 1 else 's'} to {folder}{same}")

@@ -1,0 +1,45 @@
+"""Recognizes a path that was given as a scenario but belongs to another command, and names that command."""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+
+SCENARIO_SUFFIXES = (".yaml", ".yml")
+_SCRIPT_SUFFIXES = (".ps1", ".psm1", ".cmd", ".bat")
+_REGISTRY_SUFFIXES = (".reg", ".hiv", ".cpt")
+_SCENARIO_KEY = re.compile(rb"""(?m)^\W*scenario["']?:|\bcluster["']?:\s*(?:[{#]|$)""")
+
+
+def argument(name: str) -> str:
+    """A path as it is written on a command line, in cmd.exe, PowerShell or a Unix shell."""
+    return f'"{name}"' if re.search(r"[\s&();']", name) else name
+
+
+def next_step(name: str) -> str:
+    """The command that takes this path, judging by its name, as the second half of an error message."""
+    path, typed = Path(name), argument(name)
+    suffix = path.suffix.lower()
+    if os.path.isdir(path) and any(path.glob("*.yaml")):
+        return f"to run the scenarios in it, use 'failsim run {argument(str(path / '*.yaml'))}'"
+    if os.path.isdir(path) or suffix == ".zip" or path.name.lower() == "cluster.json":
+        return f"to audit a collected cluster, use 'failsim audit {typed}' ('failsim import' converts it to a scenario)"
+    if suffix in SCENARIO_SUFFIXES:
+        return f"to run a scenario, use 'failsim run {typed}'"
+    if suffix in _REGISTRY_SUFFIXES:
+        return f"to view a registry file, use 'failsim hive show {typed}'"
+    kind = "a script" if suffix in _SCRIPT_SUFFIXES else "a script or ticket"
+    return f"to check {kind}, use 'failsim runbook {typed} --cluster CLUSTER'"
+
+
+def is_misplaced(path: Path, data: bytes | None) -> bool:
+    """Whether a path that failed to load was never meant as a scenario. `data` is None if it could not be read."""
+    suffix = path.suffix.lower()
+    if os.path.isdir(path):
+        return True
+    if suffix in (*_SCRIPT_SUFFIXES, *_REGISTRY_SUFFIXES, ".zip") or path.name.lower() == "cluster.json":
+        return os.path.isfile(path)
+    if suffix in SCENARIO_SUFFIXES or not data:
+        return False
+    return _SCENARIO_KEY.search(data.replace(b"\0", b"")) is None  # without the nulls, UTF-16 matches too

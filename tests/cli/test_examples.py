@@ -1,0 +1,109 @@
+"""`failsim examples`, and the next step after a wrong call."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import failsim
+import pytest
+
+from tests.cli.test_command_line import called
+from tests.library import FILES, ROOT, RUNBOOKS, scenario
+
+Capture = pytest.CaptureFixture[str]
+
+
+@pytest.fixture(autouse=True)
+def _in_an_empty_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+def contents(folder: Path) -> dict[str, bytes]:
+    return {path.name: path.read_bytes() for path in folder.iterdir() if path.is_file()}
+
+
+def test_every_example_is_listed_with_its_title(capsys: Capture) -> None:
+    status, out, err = called(capsys, "examples")
+    listed = dict(line.split(maxsplit=1) for line in out.splitlines())
+    assert (status, err) == (0, "")
+    assert set(listed) == {path.name for path in (*FILES, *RUNBOOKS)}
+    assert listed["offline-edit.yaml"] == scenario("offline-edit").title
+
+
+def test_all_examples_are_copied_and_copying_again_changes_nothing(capsys: Capture) -> None:
+    bundled = contents(ROOT / "scenarios")
+    assert called(capsys, "examples", "--copy", "new") == (0, f"Copied {len(bundled)} files to new\n", "")
+    assert called(capsys, "examples", "--copy", "new")[1].endswith(f"({len(bundled)} already up to date)\n")
+    assert contents(Path("new")) == bundled
+
+
+def test_an_example_is_copied_with_the_files_that_it_needs(capsys: Capture) -> None:
+    assert called(capsys, "examples", "helpful-tool", "--copy", "a/b")[0] == 0
+    assert called(capsys, "run", "a/b/helpful-tool.yaml")[0] == 0
+    assert "offline-edit.yaml" not in contents(Path("a/b"))
+    assert called(capsys, "examples", "tidy-change.txt", "--copy", ".")[0] == 0
+    assert called(capsys, "runbook", "tidy-change.txt", "--cluster", "offline-edit.yaml")[0] == 1
+
+
+def test_a_changed_file_is_not_overwritten(capsys: Capture) -> None:
+    Path("wrong-node.yaml").write_bytes(b"mine")
+    status, out, err = called(capsys, "examples", "--copy", ".")
+    assert (status, out) == (2, "")
+    assert err.startswith("wrong-node.yaml: differs from the example, so nothing was copied")
+    assert contents(Path()) == {"wrong-node.yaml": b"mine"}
+
+
+@pytest.mark.parametrize(
+    ("arguments", "says"),
+    [
+        (("examples", "ofline-edit"), "unknown example 'ofline-edit'; did you mean 'offline-edit'?"),
+        (("examples", "../zzz", "--copy", "."), "'failsim examples' lists them"),
+        (("examples", "--copy", "change.ps1"), "change.ps1: not a folder"),
+        (("run", "change.ps1"), "to check a script, use 'failsim runbook change.ps1 --cluster CLUSTER'"),
+        (("check", "my change.cmd"), "use 'failsim runbook \"my change.cmd\" --cluster CLUSTER'"),
+        (("blame", "ticket.txt"), "to check a script or ticket, use 'failsim runbook ticket.txt"),
+        (("run", "collected"), "found a folder; to audit a collected cluster, use 'failsim audit collected'"),
+        (("run", "collected.zip"), "use 'failsim audit collected.zip'"),
+        (("run", "app.reg"), "use 'failsim hive show app.reg'"),
+        (("run", str(ROOT / "scenarios")), "to run the scenarios in it, use 'failsim run "),
+        (("run", "scenario.txt"), "scenario.txt:2:3: unknown key 'nodez'"),
+        (("run", "missing.ps1"), "missing.ps1:1:1: file not found"),
+        (("change.ps1",), "unknown command 'change.ps1'; to check a script, use 'failsim runbook change.ps1"),
+        (("collected",), "use 'failsim audit collected'"),
+        (("runbok",), "unknown command 'runbok'; did you mean 'runbook'?"),
+        (("version",), "did you mean '--version'?"),
+    ],
+)
+def test_a_wrong_call_names_the_next_step(capsys: Capture, arguments: tuple[str, ...], says: str) -> None:
+    for name in ("change.ps1", "my change.cmd", "collected.zip", "app.reg"):
+        Path(name).write_text("reg add HKLM\\SOFTWARE\\A /f\n", encoding="utf-8")
+    Path("ticket.txt").write_text("Cluster: PROD\nSteps:\n1. Set Port to 8080.\n", encoding="utf-8")
+    Path("scenario.txt").write_text("cluster:\n  nodez: [A]\n", encoding="utf-8")
+    Path("collected").mkdir()
+    status, out, err = called(capsys, *arguments)
+    assert (status, out, err.count("\n")) == (2, "", 1)
+    assert says in err
+
+
+def test_a_cluster_file_needs_no_title_steps_or_profile(capsys: Capture) -> None:
+    Path("cluster.yaml").write_text("cluster: {nodes: [A, B], release: 2019}\n", encoding="utf-8")
+    loaded = failsim.load("cluster.yaml")
+    assert (loaded.title, loaded.cluster.profile, loaded.cluster.release) == ("Cluster with nodes A, B", "wsfc", "2019")
+    assert failsim.loads("cluster: {nodes: [A], release: 2000}").cluster.profile == "nt4"
+    assert called(capsys, "run", "cluster.yaml")[0] == 0
+
+
+@pytest.mark.parametrize(
+    ("keys", "says"),
+    [
+        ("profile: 2019", "'profile' must be nt4 or wsfc; for Windows Server 2019, write 'release: 2019'"),
+        ("profile: Server 2012R2", "write 'release: 2012 R2'"),
+        ("release: 2012r2", "did you mean '2012 R2'?"),
+        ("release: 2017", "unknown release '2017'; must be NT 4.0, 2000"),
+        ("profile: nt4, release: 2019", "release '2019' belongs to profile 'wsfc', not 'nt4'"),
+    ],
+)
+def test_a_wrong_version_says_what_to_write(keys: str, says: str) -> None:
+    with pytest.raises(failsim.ScenarioError) as error:
+        failsim.loads(f"cluster: {{nodes: [A], {keys}}}")
+    assert says in error.value.problem
