@@ -1,7 +1,7 @@
-scenario: An application that writes its own registered key loses nothing in a move and back
+scenario: An application that writes to its own checkpointed key keeps its changes across moves
 about: >
-  The case that checkpoints were made for: the service itself writes while it runs, on whichever node that is, and
-  finds its own last word wherever it starts next (KB 174070).
+  Checkpoints were designed for this case. The application writes to the registry while it runs, on whichever node
+  owns it. Wherever it starts next, it reads the last value that it wrote (KB 174070).
 cluster:
   nodes: [NODE1, NODE2]
   groups:

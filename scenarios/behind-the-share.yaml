@@ -1,10 +1,10 @@
-scenario: A node that missed a change does not form the cluster, since the share knows of a later one
+scenario: A file share witness prevents an outdated node from forming the cluster
 about: >
-  Two nodes and a file share that is the witness. One node is down while a change is saved on the other; then that one
-  loses power, and the first is switched on again. It has its own vote and the share's, two of three. But the share bears
-  a later time stamp than the node's copy of the cluster database, and has no copy to give: the cluster service refuses
-  to start (event 1561), so that the old configuration does not undo the new one. When the other node is back, the
-  change is there. With a disk witness the node would have had the change from the disk and gone on.
+  The cluster has two nodes and a file share witness. NODE2 is down while a change is saved on NODE1. Then NODE1 loses
+  power and NODE2 starts. With the witness, NODE2 has two of three votes. However, the time stamp on the share is
+  newer than NODE2's cluster database, and the share has no copy of the database. The Cluster service refuses to start
+  (event 1561), so the old configuration cannot overwrite the new one. When NODE1 returns, the change is intact. With
+  a disk witness, NODE2 would have read the change from the disk and formed the cluster.
 cluster:
   profile: wsfc
   nodes: [NODE1, NODE2]

@@ -1,7 +1,7 @@
-scenario: A change while online reaches the quorum disk and follows a failover
+scenario: A change made while the resource is online is saved and survives a failover
 about: >
-  "A registered key that changes while the resource is online is written to the checkpoint on the quorum device"
-  (KB 174070). A second after the change the node may die: the copy that counts is on the quorum disk.
+  When a checkpointed key changes while its resource is online, the cluster saves it to the quorum disk (KB 174070).
+  The owner node crashes one second after the change, and the new owner restores the change from that checkpoint.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,8 +1,8 @@
-scenario: A second change while the first is being saved is saved as well
+scenario: A change made while an earlier one is being saved is also saved
 about: >
-  A notification is spent when it fires: one call, one signal (winreg RegNotifyChangeKeyValue). The engine arms its
-  watch again before it reads the key, so what changes during a save leads to one more. Without that, the second
-  value would die with the node.
+  Each call to RegNotifyChangeKeyValue reports only one change (winreg RegNotifyChangeKeyValue). The checkpoint engine
+  requests the next notification before it reads the key, so a change during a save triggers another save. Otherwise,
+  the second value would be lost when the node crashes.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -17,7 +17,7 @@ steps:
     app: Licences
     do: reg add HKLM\SOFTWARE\Contoso\Licences /v Seats /t REG_DWORD /d 20 /f
     as: seats
-  - at: 10.1s   # the save of the first takes until 10.2 s
+  - at: 10.1s   # the first change is being saved until 10.2 s
     app: Licences
     do: reg add HKLM\SOFTWARE\Contoso\Licences /v Users /t REG_DWORD /d 4 /f
     as: users

@@ -1,7 +1,7 @@
-scenario: A key is saved to the quorum disk the moment it is added as a checkpoint
+scenario: A key is saved to the quorum disk as soon as it is added as a checkpoint
 about: >
-  "When a registry key is specified for a resource, it is checkpointed" (KB 174070, first sentence). Nothing has to
-  change and nothing has to go offline first: a node that dies right afterwards takes nothing with it.
+  Adding a checkpoint saves the key immediately (KB 174070, first sentence). The key does not have to change, and the
+  resource does not have to go offline. The owner node crashes one second later, and nothing is lost.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -17,7 +17,7 @@ steps:
     on: NODE1
     do: reg add HKLM\SOFTWARE\Contoso\Fax /v Lines /t REG_DWORD /d 8 /f
     as: lines
-  - at: 20s   # only now is the key registered: what stands there is the first image
+  - at: 20s   # adding the checkpoint saves the key's current contents
     do: cluster resource "Fax" /addcheckpoints:"SOFTWARE\Contoso\Fax"
   - at: 21s
     fault: crash

@@ -1,7 +1,7 @@
-scenario: A cluster-aware application keeps its settings in the cluster database and loses nothing
+scenario: Settings stored in the cluster database survive a failover without a checkpoint
 about: >
-  What is kept below HKLM\Cluster through the cluster's own interface is on every member at once (KB 174070:
-  "is to be changed through the cluster registry API"). It needs no checkpoint, and no node is the wrong one.
+  Changes made under HKLM\Cluster through the cluster API reach every active node immediately (KB 174070). They need
+  no checkpoint, and you can make them from any node.
 cluster:
   nodes: [NODE1, NODE2, NODE3]
   groups:
@@ -12,10 +12,10 @@ cluster:
 steps:
   - at: 10s
     do: cluster res Share /offline /wait
-  - do: cluster res Share /priv MaxUsers=50        # offline: no matter
+  - do: cluster res Share /priv MaxUsers=50        # works while the resource is offline
     as: users
   - on: NODE3
-    do: Set-ClusterParameter -InputObject Share -Name Comment -Value 'branch office'   # another node: no matter
+    do: Set-ClusterParameter -InputObject Share -Name Comment -Value 'branch office'   # on any node
     as: comment
   - at: 30s
     fault: crash

@@ -1,7 +1,7 @@
-scenario: A damaged image is detected at failover, and an older one is used
+scenario: A damaged checkpoint file is detected at failover, and an older one is restored
 about: >
-  Files on the quorum disk do get damaged (TechNet cc736599; ClusRecHelp). The restore says so with event 1024 and
-  falls back to the last good image: the newest change stays behind on the node where it was made.
+  Files on the quorum disk can become damaged (TechNet cc736599; ClusRecHelp). The restore logs event 1024 and falls
+  back to the last good checkpoint. The latest change remains only on the node where it was made.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

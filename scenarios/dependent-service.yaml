@@ -1,7 +1,8 @@
-scenario: A dependent service goes down and comes back with what it depends on, and its change is saved
+scenario: Taking a resource offline also stops its dependent resource and saves that resource's change
 about: >
-  Taking a resource offline takes its dependents offline first, each with its own saves (Stop-ClusterResource;
-  KB 171791); bringing the dependent online brings what it depends on with it.
+  Taking a resource offline first takes its dependent resources offline and saves their checkpoints
+  (Stop-ClusterResource; KB 171791). Bringing a dependent resource online also starts its dependencies. The change to
+  Frontend is kept. The change to Database is made while it is offline, and is lost.
 cluster:
   nodes: [NODE1, NODE2, NODE3]
   groups:
@@ -19,11 +20,11 @@ steps:
     app: Frontend
     do: reg add HKLM\SOFTWARE\Contoso\Shop\Frontend /v Theme /d blue /f
     as: theme
-  - do: cluster resource Database /offline /wait     # Frontend goes first
+  - do: cluster resource Database /offline /wait     # Frontend goes offline first
   - on: NODE2
     do: reg add HKLM\SOFTWARE\Contoso\Shop\Database /v Pool /t REG_DWORD /d 50 /f
     as: pool
-  - do: cluster resource Frontend /online /wait      # Database comes first
+  - do: cluster resource Frontend /online /wait      # Database comes online first
   - at: 60s
     fault: crash
     node: NODE2

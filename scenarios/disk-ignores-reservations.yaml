@@ -1,10 +1,10 @@
-scenario: A quorum disk that ignores reservations lets two nodes own it, and only the store keeps them apart
+scenario: A quorum disk that ignores reservations causes a split brain
 about: >
-  Everything rests on the disk: a challenger is refused because the owner's reservation stands (facts 77, 78).
-  This disk grants a reservation to whoever asks. When the network is cut NODE2 challenges, is granted the disk, and
-  takes the service, which still runs on NODE1: split brain. What saves the data is the store: NODE2 has claimed it in a
-  later epoch, so that the save of a change made on NODE1 afterwards is refused; NODE1 learns in that instant that it
-  owns nothing any more (event 1038) and stops. The change made on the new owner is kept, the other one is lost.
+  Normally the owner's disk reservation prevents a second node from taking the quorum disk (facts 77, 78). This disk
+  grants every reservation request. When the network is partitioned, NODE2 takes the disk and starts the service,
+  which is still running on NODE1. failsim's checkpoint store records that NODE2 is the newer owner, so it rejects the
+  next save from NODE1. NODE1 then logs event 1038 and stops its Cluster service. The change made on NODE2 is kept,
+  and the change made on NODE1 is lost.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

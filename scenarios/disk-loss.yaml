@@ -1,7 +1,7 @@
-scenario: The only copy of an edit is gone with its node's disk
+scenario: An edit on a passive node is lost when that node's disk is replaced
 about: >
-  An edit on the passive node stands there for days. Then that node's disk is replaced and the node set up anew:
-  what was on no quorum disk was nowhere else.
+  An edit on the passive node stays in its local registry for days, but is never saved to the quorum disk. When the
+  node's disk is replaced and the node is rebuilt, the only copy of the edit is lost.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,8 +1,8 @@
-scenario: An edit on a node that was drained for its patches is lost when the group comes back
+scenario: An edit on a node that was drained for patching is lost when the role moves back
 about: >
-  Patch day on Server 2016: the node is drained, patched, and its service is configured while nobody is disturbed. But the
-  service runs elsewhere by then, so nothing watches the key here, and the group's way back restores the checkpoint over
-  the edit (MSDN checkpointing; page of Suspend-ClusterNode; trap 130).
+  On Windows Server 2016, an administrator drains a node for patching and reconfigures the service there. The role is
+  now running on another node, so the cluster does not monitor the key on the drained node. When the role moves back,
+  the cluster restores the checkpoint over the edit (MSDN checkpointing; Suspend-ClusterNode; fact 130).
 cluster:
   profile: wsfc
   release: 2016

@@ -1,7 +1,7 @@
-scenario: An edit in the second in which the service comes online is overwritten
+scenario: An edit made while the resource is coming online is overwritten
 about: >
-  The cluster says OnlinePending, the restore is under way: what is typed now on the very node is replaced a moment
-  later by the image. Wait for Online (/wait), then edit.
+  While the resource is OnlinePending, the cluster is still restoring its checkpoint. An edit made at that time is
+  overwritten a moment later, even on the owner node. Wait until the resource is online (/wait), and then edit.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,8 +1,8 @@
-scenario: The group goes home in the middle of a change, and the second half is made on the wrong node
+scenario: A failback during a change leaves the second half of the change on a passive node
 about: >
-  NODE1 has crashed and come back; the group, which is to fail back to it, waits for its window, from 22 to 23 o'clock
-  (MSDN groups-failbackwindowstart). At 22 o'clock the engineer is half-way through a change on NODE2. The group goes
-  home under her hands: what she did before is saved and goes along, what she does after stands on NODE2 alone.
+  NODE1 has crashed and restarted. The group is set to fail back to it between 22:00 and 23:00 (MSDN
+  groups-failbackwindowstart). At 22:00, an administrator is halfway through a change on NODE2. The edit made before
+  the failback is saved and moves with the group. The edit made after it remains only on NODE2.
 cluster:
   nodes: [NODE1, NODE2]
   starts_at: '21:50'
@@ -18,7 +18,7 @@ steps:
   - at: 10s
     fault: crash
     node: NODE1
-  - at: 60s            # up again at 125 s; the group stays on NODE2, since the window is closed
+  - at: 60s            # NODE1 is up at 125 s; the group stays on NODE2 until the failback window opens
     fault: boot
     node: NODE1
   - at: 595s           # 21:59:55

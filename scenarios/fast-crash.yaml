@@ -1,8 +1,8 @@
-scenario: A crash between the change and its save loses the change on both nodes
+scenario: A crash between a change and its save loses the change on both nodes
 about: >
-  Right node, right time, and still too fast a crash: power fails before the copy reaches the quorum disk. The other
-  node starts from the older image; when the first node hosts again, its own copy is overwritten as well (trap 133;
-  inferred from MSDN checkpointing). No command would have helped.
+  The change is made on the owner node while the resource is online, but power fails before the checkpoint reaches the
+  quorum disk. The other node restores the older checkpoint. When the group moves back, the first node's copy is
+  overwritten too (fact 133; inferred from MSDN checkpointing). No other procedure would have prevented this.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -10,7 +10,7 @@ cluster:
       preferred_owners: [NODE1]
       resources:
         Orders: {checkpoints: ['SOFTWARE\Contoso\Orders']}
-  timing: {registry_flush: 50ms}   # the node's own disk was fast enough, the quorum disk was not
+  timing: {registry_flush: 50ms}   # the change reaches the local disk in time, but not the quorum disk
 registry:
   all: {HKLM\SOFTWARE\Contoso\Orders: {Next: 1000}}
 steps:

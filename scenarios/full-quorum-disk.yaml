@@ -1,8 +1,8 @@
-scenario: A quorum disk that refuses to be written lets a change be lost
+scenario: A change is lost when the quorum disk is not writable
 about: >
-  Work done with a full or failing quorum disk is saved nowhere (KB 251284; trap 138): each save fails, is tried
-  again and fails, the one at offline too; and the other node starts from the last image that was ever written. A
-  disk that recovers in time would have made the change safe at the next attempt.
+  The cluster cannot save a checkpoint to a full or failing quorum disk (KB 251284; fact 138). The save fails, as do
+  the retries and the save when the resource goes offline. The other node restores the last checkpoint that was saved.
+  If the disk had recovered in time, the next retry would have saved the change.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,7 +1,7 @@
-scenario: Stopping the cluster service in order moves the groups and saves everything
+scenario: Stopping the Cluster service gracefully saves all checkpoints and moves the groups
 about: >
-  "net stop clussvc" moves the groups first, each with its offline and its saves: even what no watch had noticed
-  follows to the other node.
+  "net stop clussvc" first moves the groups. Each resource goes offline and its checkpoints are saved, so even a
+  change that has not been saved yet reaches the other node.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -16,7 +16,7 @@ steps:
     on: NODE1
     do: reg add HKLM\SOFTWARE\Contoso\Mail /v Store /t REG_DWORD /d 2 /f
     as: store
-  - at: 10.1s     # before the save of the change has ended
+  - at: 10.1s     # before the save finishes
     on: NODE1
     do: net stop clussvc
 until: 1min

@@ -1,10 +1,10 @@
-scenario: A node that hears everybody and is heard by nobody is put out, and its last change is not
+scenario: A node that can receive but not send is removed from the cluster, and its last change is lost
 about: >
-  The transmitting half of NODE2's network has failed: it hears the others, and they do not hear it. Nothing looks wrong
-  on NODE2; an operator makes a change there while the service is online, as the book says. But no save reaches the
-  quorum disk, six heartbeats later the others regroup, and those who go on have to hear each other both ways (domain
-  fact 76). NODE2 hears of the regroup, finds itself pruned, and stops its cluster service at once. The service comes
-  online on NODE1 from the old image.
+  NODE2 can still receive network traffic but cannot send it. Nothing looks wrong on NODE2, and an administrator makes
+  a change there while the resource is online, as recommended. However, the save cannot reach the quorum disk. After
+  six missed heartbeats, the other nodes regroup, and only nodes that can communicate in both directions remain
+  members (fact 76). NODE2 learns that it was removed and stops its Cluster service. The resource comes online on
+  NODE1 with the old checkpoint.
 cluster:
   nodes: [NODE1, NODE2, NODE3]
   networks:
@@ -20,7 +20,7 @@ steps:
   - at: 10s
     fault: partition
     between: [[NODE1, NODE3], [NODE2]]
-    one_way: true         # the first side hears nothing of the second
+    one_way: true         # NODE1 and NODE3 receive nothing from NODE2
     for: 2min
   - at: 12s
     on: NODE2

@@ -1,8 +1,8 @@
-scenario: A configuration tool that stops the service, writes and starts it again has its values undone
+scenario: A configuration tool stops the service before it writes, so its changes are reverted
 about: >
-  Exchange's Performance Optimizer stopped the services itself, wrote its new values and started them again: each of
-  its writes was an offline edit, and .cpt won at the restart (KB 278464, KB 297395; trap 129). Here the tool's
-  settings come as a .reg file, between an offline and an online that it runs itself.
+  Exchange Performance Optimizer stopped the services, wrote its new values, and started them again. Every change was
+  therefore made offline, and the checkpoint overwrote it at the restart (KB 278464, KB 297395; fact 129). This
+  scenario takes the resource offline, imports the tool's settings from a .reg file, and brings it online.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -13,7 +13,7 @@ cluster:
 registry:
   all:
     HKLM\SOFTWARE\Fabrikam\Store: {Threads: 8, Buffers: 1024}
-  NODE2: {file: optimized.reg}      # the machine on which the tool was run before
+  NODE2: {file: optimized.reg}      # the tool has already been run on this node
 steps:
   - at: 5s
     on: NODE2

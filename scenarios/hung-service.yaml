@@ -1,8 +1,9 @@
-scenario: A service that hangs looks alive, until IsAlive asks more closely
+scenario: A hung service passes the LooksAlive check and fails the IsAlive check
 about: >
-  The process is there, so LooksAlive, every 5 s, is content. It answers nothing: the change that it should make itself
-  comes to nothing. IsAlive, every 60 s, finds it; its Resource Monitor ends the process, and it is restarted where it
-  was. What an operator has changed meanwhile is safe: it is the cluster service that watches the key, not the process.
+  The process still exists, so it passes the LooksAlive check every 5 s. It does not respond, so it never makes its
+  own registry change. The IsAlive check, every 60 s, detects the hang. The Resource Monitor terminates the process,
+  and the cluster restarts it on the same node. An administrator's change during the hang is kept, because the Cluster
+  service monitors the key, not the hung process.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -13,7 +14,7 @@ cluster:
 registry:
   all: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 9100}}
 steps:
-  - at: 62s            # IsAlive has just asked, at 60 s
+  - at: 62s            # just after the IsAlive check at 60 s
     fault: hang
     resource: Spooler
   - at: 80s
@@ -24,9 +25,9 @@ steps:
     on: NODE1
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 9101 /f
     as: port
-  - at: 110s           # still: Online, it is said
+  - at: 110s           # the status is still Online
     do: cluster resource Spooler /status
-  - at: 130s           # ended at 120 s, and restarted
+  - at: 130s           # the process was terminated at 120 s and restarted
     app: Spooler
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Jobs /t REG_DWORD /d 8 /f
     as: again

@@ -1,7 +1,8 @@
-scenario: A value below no checkpoint is simply not there after a failover
+scenario: A value outside every checkpointed key is missing after a failover
 about: >
-  The application also writes a key that nobody registered. On its own node all is well for years; after a failover
-  the other node has never heard of it. So it was with Exchange's Backupinformation key (KB 245211; trap 134).
+  The application also writes to a key that is not checkpointed. This works for as long as it runs on the same node,
+  but after a failover the key does not exist on the new owner. This happened with Exchange's Backupinformation key
+  (KB 245211; fact 134).
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,7 +1,7 @@
-scenario: Killing the cluster service at the same moment saves nothing
+scenario: Killing the Cluster service right after a change does not save the change
 about: >
-  The twin of graceful-stop: killing clussvc.exe makes the cluster fail over (KB 257901), and nothing saves the
-  checkpoints on that path (inferred). The change stays behind on a node that is up and healthy.
+  Compare with graceful-stop. Killing clussvc.exe causes a failover (KB 257901), and no checkpoints are saved
+  (inferred). The change remains only on the old node, which is otherwise running normally.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

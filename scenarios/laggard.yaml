@@ -1,8 +1,8 @@
-scenario: A checkpoint added again on the node that is behind makes the old values the truth
+scenario: Re-adding a checkpoint on a node with outdated values reverts a change
 about: >
-  The checkpoint is removed and added again (or recreated with ClusterRecovery.exe) while the group sits, offline, on
-  a node whose registry has not seen the change: the image is taken from there, and the change is undone where it
-  was made (KB 174070 rule 1, ClusRecHelp; trap 137).
+  The offline group is moved to a node that has not received the change. The checkpoint is then removed and added
+  again (or recreated with ClusterRecovery.exe). The new checkpoint is saved from that node's outdated registry, and
+  it later overwrites the change on the node where it was made (KB 174070 rule 1, ClusRecHelp; fact 137).
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -19,7 +19,7 @@ steps:
     as: catalog
   - at: 20s
     do: Stop-ClusterResource Index
-  - do: Move-ClusterGroup "Index Group" NODE2      # offline there: nothing is restored on NODE2
+  - do: Move-ClusterGroup "Index Group" NODE2      # it stays offline, so nothing is restored on NODE2
   - do: Remove-ClusterCheckpoint -ResourceName Index -CheckpointName 'SOFTWARE\Fabrikam\Index'
   - do: Add-ClusterCheckpoint -ResourceName Index -RegistryCheckpoint 'SOFTWARE\Fabrikam\Index'
   - do: Start-ClusterResource Index

@@ -1,7 +1,7 @@
-scenario: A power loss takes an edit that had not reached the node's own disk
+scenario: An edit is lost when power fails before the registry is flushed to disk
 about: >
-  Windows writes a hive to its disk some seconds after a change. An offline edit that is lucky enough to meet no
-  restore is still gone when the power fails before that.
+  Windows writes registry changes to the local disk after a delay of several seconds. If power fails before then, an
+  edit that is in no checkpoint is lost, even though no restore overwrote it.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -16,7 +16,7 @@ steps:
     on: NODE2
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f
     as: edit
-  - at: 13s     # the lazy writer would have come at 15 s
+  - at: 13s     # the registry would have been flushed at 15 s
     fault: crash
     node: NODE2
 until: 1min

@@ -1,7 +1,8 @@
-scenario: The order of two colleagues decides whether the change survives the window
+scenario: A change survives unless it is made while a colleague restarts the service
 about: >
-  The edit falls somewhere within the minute in which a colleague restarts the service. Run as it stands it comes
-  before; other seeds draw other times, and some of them fall into the gap.
+  The edit can happen at any time within one minute. During that minute, a colleague stops and restarts the service.
+  Without a seed, the edit comes before the restart. Other seeds choose other times, including times when the resource
+  is offline.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,10 +1,10 @@
-scenario: An engine that does no more than the protocol demands forgets a change that MSCS would have kept
+scenario: A checkpoint engine that meets only the protocol's minimum loses a change that MSCS keeps
 about: >
-  The protocol document says MUST of one thing only: the checkpoint is restored before the resource comes online. To
-  watch the key and save what has changed is a SHOULD, and a MAY in the sentence before (MS-CMRP 3.1.4.3.1.21). This
-  cluster's engine takes the document at its word. The change is made by the book, on the hosting node, while the
-  service is online; an orderly move to the other node and back undoes it, though nothing has failed. Its twin
-  `saves-on-change` makes the same change with the engine of MSCS.
+  The cluster protocol has only one MUST here: restore the checkpoint before the resource comes online. Monitoring the
+  key and saving changes is a SHOULD, and a MAY in the preceding sentence (MS-CMRP 3.1.4.3.1.21). In this scenario,
+  the checkpoint engine does only what is required. The change is made correctly, on the owner node while the resource
+  is online. A planned move to the other node and back still reverts it. `saves-on-change` makes the same change with
+  the behavior of Microsoft Cluster Service (MSCS).
 cluster:
   engine: {saves_on_change: false, saves_on_offline: false}
   nodes: [NODE1, NODE2]

@@ -1,9 +1,9 @@
-scenario: Where both sides changed a value, a merge keeps the checkpoint's and puts the other aside
+scenario: When two nodes change the same value, the merge policy keeps the checkpoint's value
 about: >
-  Two engineers change the same value: one where the service runs, one on the other node; the second has also changed
-  a value of a key that the first deleted as a whole. No program can know who is right. The policy 'merge' takes what
-  the checkpoint has, never brings back what was deleted there, and keeps the other edits in an undo file, which names
-  them for whoever has to decide.
+  Two administrators change the same value, one on the owner node and one on the passive node. The second also changes
+  a value in a key that the first deleted. For such conflicts, the 'merge' policy uses the checkpoint's data and never
+  recreates anything that was deleted from it. It writes the conflicting edits to an undo file for an administrator to
+  review.
 cluster:
   nodes: [NODE1, NODE2]
   policy: merge

@@ -1,9 +1,9 @@
-scenario: A policy merges an edit made on the wrong node
+scenario: The merge policy keeps an edit made on a passive node
 about: >
-  An engineer changes a value on the node at which he sits, while the service runs on the other one and keeps its own
-  counter there. The product would overwrite his value at the next failover (KB 199756; trap 130). Under the policy
-  'merge', which the product does not have, the engine knows what this node last restored or saved, sees what has
-  changed since on either side, and puts both into a new image before it restores.
+  An administrator changes a value on the passive node, while the service updates a counter on the owner node. Windows
+  Server would overwrite the administrator's change at the next failover (KB 199756; fact 130). The 'merge' policy
+  exists only in failsim. It compares both sides with what the node last restored or saved, and combines their changes
+  into a new checkpoint before the restore.
 cluster:
   nodes: [NODE1, NODE2]
   policy: merge

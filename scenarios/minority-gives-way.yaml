@@ -1,11 +1,11 @@
-scenario: Where votes are counted, the node that held everything gives way to the majority, and an edit there is undone
+scenario: An edit is lost when the owner node is cut off from the majority
 about: >
-  Three nodes, no shared disk: the quorum is a majority of votes (Server 2008 and later). The network cuts off the node
-  that runs the service and owns the core group. An operator at its console sees the service online and makes his change
-  as the book says. But a change of the cluster's own data needs a majority, so the checkpoint cannot be saved; five
-  heartbeats later that node finds itself with one vote of three and stops (event 1177), and the other two start the
-  service from the image they have. Under the older generation the same node owns the quorum disk, goes on, and the
-  change is kept: `failsim run --profile nt4` shows it.
+  The cluster has three nodes and no shared disk, so quorum is a majority of votes (Windows Server 2008 and later). A
+  network partition isolates the node that owns both the service and the core group. An administrator on that node
+  sees the resource online and makes a change, as recommended. However, saving the checkpoint requires a majority.
+  After five missed heartbeats, the node has one vote of three and stops its Cluster service (event 1177). The other
+  two nodes start the service with the old checkpoint. Before Windows Server 2008, the same node would own the quorum
+  disk, keep running, and save the change. To see that, use `failsim run --profile nt4`.
 cluster:
   profile: wsfc
   nodes: [NODE1, NODE2, NODE3]

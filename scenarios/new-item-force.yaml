@@ -1,7 +1,8 @@
-scenario: New-Item -Force makes a checkpointed key anew, and nothing of it is captured
+scenario: After New-Item -Force recreates a checkpointed key, changes to it are no longer saved
 about: >
-  A script makes sure that its key is there: New-Item with -Force deletes the key and makes it again. The watch goes with
-  the old key, without a word, and the next node has the old value. Measured on a cluster of three nodes (fact 150).
+  A script uses New-Item -Force to make sure that a key exists, which deletes and recreates the key. The cluster
+  silently stops monitoring it, and the next owner node gets the old value. A published experiment measured this on a
+  three-node cluster (fact 150).
 cluster:
   profile: wsfc
   nodes: [NODE1, NODE2]

@@ -1,10 +1,10 @@
-scenario: Five nodes fail one by one, and the last of them still has the service and the change
+scenario: With dynamic quorum, a change survives as four of five nodes fail one at a time
 about: >
-  Five nodes, no witness. From Server 2012 on the members take the vote of each node that is gone, and one of an even
-  number of them gives up its own, so that every further failure leaves a majority: the cluster runs down to its last
-  node, if the failures come one after the other and the vote is where it survives ("last man standing"). The change that
-  was saved while all were there is on every node, and follows the service to the last. Under 2008 R2 (`release: 2008 R2`)
-  two of five votes are no majority, and the service stops with the third failure.
+  The cluster has five nodes and no witness. In Windows Server 2012 and later, dynamic quorum removes the vote of each
+  node that leaves. If an even number of nodes remains, one of them also gives up its vote. The cluster can run down
+  to a single node ("last man standing") if the nodes fail one at a time and the survivor has the last vote. The
+  change was saved while all nodes were up, so it reaches the last node. With `release: 2008 R2`, two of five votes
+  are not a majority, and the service stops at the third failure.
 cluster:
   profile: wsfc
   nodes: [NODE1, NODE2, NODE3, NODE4, NODE5]
@@ -30,7 +30,7 @@ steps:
     fault: crash
     node: NODE3
   - at: 3min30s
-    do: Get-ClusterNode | Format-Table Name, State, DynamicWeight   # one vote is left, that of NODE5
+    do: Get-ClusterNode | Format-Table Name, State, DynamicWeight   # only NODE5 still has a vote
   - at: 4min
     fault: crash
     node: NODE4

@@ -1,10 +1,10 @@
-scenario: A node that stood still wakes up, and its late write is nobody's
+scenario: A change is lost when the owner node freezes during the save
 about: >
-  The node that owns the quorum disk stands still for half a minute, in a debugger or in a stall of its storage, just as
-  a change is on its way to the disk (fact 79, TechNet cc962262). It renews nothing, so the other node is granted the
-  disk and takes the service. When the first node goes on, it believes for an instant that it still owns everything: its
-  write reaches the disk, under an epoch that has passed, and is read by nobody; then it finds itself put out and stops.
-  The change is lost when the service returns.
+  The node that owns the quorum disk freezes for 30 seconds while it is saving a change, as it might in a debugger or
+  during a storage stall (fact 79, TechNet cc962262). It stops renewing its disk reservation, so the other node takes
+  over the disk and the service. When the first node resumes, its write reaches the disk but is ignored, because the
+  disk has a newer owner. The node then detects that it was removed and stops its Cluster service. The change is lost
+  when the group moves back.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

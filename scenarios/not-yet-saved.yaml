@@ -1,7 +1,7 @@
-scenario: A change that no save holds yet is pending, not kept
+scenario: A change that has not been saved yet is reported as pending
 about: >
-  A quorum disk that is slow today: the change is made properly, the save is on its way, and when we look it is not
-  there yet. Nothing is lost, and nothing is safe.
+  The change is made correctly, but the quorum disk is slow, and the save is still in progress when the scenario ends.
+  The change is not lost, but it would not yet survive a crash.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,9 +1,9 @@
-scenario: One of two networks fails, and the cluster notices and carries on
+scenario: The cluster keeps running when one of two networks fails
 about: >
-  The nodes send heartbeats over every network (KB 892422). When the private network fails, each node logs that it has
-  lost the other one there (event 1123, after two heartbeats), and that is all: a node is presumed dead only when it is
-  heard on none of the networks between nodes (fact 74). The service stays where it is, and a change made
-  meanwhile is saved as ever. An engineer who reads "lost communication" in the log has no reason to repeat it.
+  Nodes send heartbeats over every network (KB 892422). When the private network fails, each node logs event 1123
+  after two missed heartbeats. A node is considered down only when its heartbeats are missed on all internal networks
+  (fact 74). The service does not move, and a change made during the outage is saved normally. The "lost
+  communication" event is no reason to repeat the change.
 cluster:
   nodes: [NODE1, NODE2]
   networks:

@@ -1,7 +1,7 @@
-scenario: The same edit on the right node, while the service is online, is kept
+scenario: An edit made on the owner node while the resource is online is kept
 about: >
-  The cure, in the words of the product: change only the active node's registry, and only while the service runs
-  (KB 199756). The watch sees it, the save follows, and no failover can undo it.
+  This is Microsoft's recommended procedure: change the registry only on the active node, and only while the service
+  is running (KB 199756). The cluster detects the change and saves it, so later failovers keep it.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -16,7 +16,7 @@ steps:
     on: NODE1
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f
     as: edit
-  - at: 20s   # a restart, if the service reads its port only at its start
+  - at: 20s   # restart the service, in case it reads its port only at startup
     do: cluster res "Spooler" /offline /wait
   - do: cluster res "Spooler" /online /wait
   - at: 60s

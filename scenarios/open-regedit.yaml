@@ -1,8 +1,8 @@
-scenario: A regedit that holds the key open keeps the restore out, and stale values win
+scenario: A key left open in regedit blocks the restore, and old values overwrite the checkpoint
 about: >
-  Another process has the key open while the resource comes online: the restore fails with event 1024, the resource
-  runs on the node's own older values, and the next save writes those over the good checkpoint (KB 316772; the last
-  step inferred from KB 174070; trap 131).
+  Another process has the key open while the resource comes online, so the restore fails with event 1024. The resource
+  runs with the node's older values, and the next save writes them over the good checkpoint (KB 316772; the last step
+  is inferred from KB 174070; fact 131).
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,7 +1,7 @@
-scenario: A 32-bit program's settings are not those that were registered
+scenario: A checkpoint of the native key does not cover a 32-bit program's settings
 about: >
-  The program is a 32-bit one: what it calls SOFTWARE\Contoso\Dial is really SOFTWARE\Wow6432Node\Contoso\Dial. The
-  native path is registered, and nothing of the program's is replicated ([MS-CMRP] 3.1.1.1.1.1; trap 139).
+  For a 32-bit program, Windows redirects SOFTWARE\Contoso\Dial to SOFTWARE\Wow6432Node\Contoso\Dial. Only the native
+  path is checkpointed, so the program's settings are not replicated ([MS-CMRP] 3.1.1.1.1.1; fact 139).
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,10 +1,10 @@
-scenario: Both nodes lose power, and the cluster comes back without this morning's change
+scenario: Both nodes lose power, and the cluster restarts without its latest property change
 about: >
-  With all nodes up nothing is logged: a change of the database is in the copy of every node, and on the quorum disk
-  only after the next checkpoint, every four hours at the latest (facts 85, 86). Then the power fails for both.
-  Both copies have the change, but who forms the cluster takes what the quorum disk has, newer or not (fact 84): the
-  cluster "starts in an outdated state" (fact 88, KB 217147). Yesterday's value is back: it had been checkpointed, since a
-  node went down after it.
+  While all nodes are up, cluster database changes are not written to the quorum log. They reach every node's copy
+  immediately, but reach the quorum disk only at the next database checkpoint, up to four hours later (facts 85, 86).
+  Then both nodes lose power. Both local copies have the change, but the node that forms the cluster uses the database
+  on the quorum disk, even if it is older (fact 84). The cluster starts in an outdated state (fact 88, KB 217147). The
+  earlier value returns, because a database checkpoint was taken when a node went down after it was set.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

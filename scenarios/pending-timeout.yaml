@@ -1,9 +1,9 @@
-scenario: A service that hangs while it stops holds up its group for three minutes
+scenario: A service that hangs while stopping delays a group move for three minutes
 about: >
-  The group is moved for maintenance. The service does not end: its resource stays OfflinePending until PendingTimeout
-  (180 s) is over; then its Resource Monitor terminates it, the resource has failed, and the group goes on. Such an end
-  is no proper offline, so that it saves nothing (assumed). The edit that was made meanwhile is safe all the same: the
-  key is watched until the process has ended.
+  The group is moved for maintenance, but the service does not stop. The resource stays OfflinePending until the
+  pending timeout (180 s) expires. The Resource Monitor then terminates it, the resource fails, and the move
+  continues. Because the resource did not go offline normally, no final save is made (assumed). An edit made during
+  the wait is still kept, because the cluster monitors the key until the process ends.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -16,14 +16,14 @@ registry:
 steps:
   - at: 20s
     do: cluster group "Print Group" /moveto:NODE2
-  - at: 20500ms        # it was asked to end at 20 s, and would have ended at 21 s
+  - at: 20500ms        # the service began to stop at 20 s and would have stopped at 21 s
     fault: hang
     resource: Spooler
   - at: 60s
     on: NODE1
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 9101 /f
     as: edit
-  - at: 199s           # a second before it is terminated: the group is still on its way
+  - at: 199s           # one second before the timeout, the move is still pending
     do: cluster group "Print Group" /status
 until: 5min
 expect:

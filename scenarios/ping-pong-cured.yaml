@@ -1,9 +1,9 @@
-scenario: A service that dies of its own checkpoint lives again once the checkpoint is taken away and added anew
+scenario: Removing and re-adding the checkpoint repairs a service that fails on a saved bad value
 about: >
-  The spooler reads its port at each change: a mistyped one kills it at once, and is saved all the same. It cannot be
-  repaired while online, since it is never online long enough, nor while failed, since the restore would undo it. The
-  way out of KB 912397: remove the checkpoint, repair the value on the node that owns the group, add the checkpoint,
-  and bring the resource online.
+  The spooler rereads its port after every change. A mistyped port crashes it immediately, but the cluster still saves
+  the value. The resource is never online long enough to correct the value, and a restore would revert a correction
+  made while it is failed. KB 912397 gives the fix: remove the checkpoint, correct the value on the owner node, add
+  the checkpoint again, and bring the resource online.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -22,7 +22,7 @@ steps:
     on: NODE1
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 91000 /f
     as: mistake
-  - at: 2min           # restarted, failed over, failed back over, and given up on NODE1
+  - at: 2min           # after restarts and two failovers, the resource is left failed on NODE1
     do: cluster resource Spooler /removecheckpoints:SOFTWARE\Contoso\Spooler
   - at: +5s
     on: NODE1
@@ -30,7 +30,7 @@ steps:
     as: repair
   - do: cluster resource Spooler /addcheckpoints:SOFTWARE\Contoso\Spooler
   - do: cluster resource Spooler /online /wait
-  - at: +30s           # and it lives on the other node as well
+  - at: +30s           # the service now also runs on the other node
     do: Move-ClusterGroup "Print Group" -Node NODE2
 expect:
   writes: {mistake: superseded, repair: kept}

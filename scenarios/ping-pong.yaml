@@ -1,10 +1,10 @@
-scenario: A wrong port is found at the next failover, and the service ping-pongs until it is given up
+scenario: A saved bad port makes the group fail over repeatedly until it reaches its failover threshold
 about: >
-  The port is mistyped while the service runs, and saved. The service has read its port long ago and goes on, so that
-  nobody notices. At the next planned move it starts from the mistyped port and dies: three restarts, then the group
-  fails over, where the checkpoint has brought the same port. So it goes to and fro, ten times, until the group's
-  failover threshold leaves it failed with event 1254 (KB 197047). A repair in that state is undone by the next restore
-  (trap 128).
+  The port is mistyped while the service is running, and the cluster saves it. The service reads its port only at
+  startup, so the mistake goes unnoticed. At the next planned move, the service starts with the bad port and crashes.
+  After three restarts, the group fails over, and the checkpoint gives the other node the same port. After ten
+  failovers, the group reaches its failover threshold and is left failed with event 1254 (KB 197047). A correction
+  made in that state is reverted by the next restore (fact 128).
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -21,9 +21,9 @@ steps:
     on: NODE1
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 91000 /f
     as: mistake
-  - at: 60s            # days later, as far as the service is concerned
+  - at: 60s            # in practice, this could be days later
     do: Move-ClusterGroup "Print Group" -Node NODE2 -Wait 0
-  - at: 5min           # it has gone to and fro, and is left where it failed last
+  - at: 5min           # after repeated failovers, the group stays on the node where it last failed
     on: NODE2
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 9100 /f
     as: repair

@@ -1,9 +1,9 @@
-scenario: A policy keeps aside what a restore undoes, and one command brings it back
+scenario: The quarantine policy saves reverted edits to an undo file that you can import
 about: >
-  The tidy edit again: service offline, a value changed and another one deleted, service online. The product would
-  undo both without a word (KB 174070). Under the policy 'quarantine', which the product does not have, the engine
-  first writes what it is about to undo into an undo file on the quorum disk, and says so in the event log; imported
-  while the service is online, the file brings back just these edits, and they are saved.
+  While the resource is offline, one value is changed and another is deleted. Windows Server would silently revert
+  both when the resource comes online (KB 174070). The 'quarantine' policy exists only in failsim. Before the restore,
+  it writes the edits to an undo file on the quorum disk and logs an event. Importing that file while the resource is
+  online reapplies only those edits, and the cluster saves them.
 cluster:
   nodes: [NODE1, NODE2]
   policy: quarantine
@@ -22,7 +22,7 @@ steps:
   - do: reg delete HKLM\SOFTWARE\Contoso\Spooler /v Proxy /f
     as: proxy
   - do: cluster resource "Spooler" /online /wait
-  - at: 60s      # somebody reads the event log, and has another setting to make meanwhile
+  - at: 60s      # another setting is changed before the undo file is imported
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Queue /t REG_DWORD /d 8 /f
     as: queue
   - at: 90s

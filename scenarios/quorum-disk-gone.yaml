@@ -1,7 +1,7 @@
-scenario: Without its quorum disk the cluster stops, and a change made meanwhile is undone at the restart
+scenario: The cluster stops when the quorum disk fails, and an unsaved change is reverted at restart
 about: >
-  The owner renews its reservation every 3 seconds; one that cannot loses the disk, and its cluster service shuts
-  down (TechNet cc962262; KB 169414). Nothing can be saved then: there is nowhere to save to.
+  The owner of the quorum disk renews its reservation every 3 seconds. If it cannot, it loses the disk and its Cluster
+  service shuts down (TechNet cc962262; KB 169414). Without the quorum disk, no checkpoint can be saved.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,7 +1,8 @@
-scenario: A save that the quorum disk refused is tried again and holds
+scenario: A failed save is retried and succeeds after the quorum disk recovers
 about: >
-  A failing save is reported and retried while the resource is online; it never stops the resource (the retry is
-  assumed: no document gives a rule). Whoever waits for the disk to recover before moving the group loses nothing.
+  A failed save is logged and retried while the resource is online, and it never stops the resource. The retry is
+  assumed, because no documentation describes it. If you wait for the disk to recover before you move the group,
+  nothing is lost.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,9 +1,9 @@
-scenario: The quorum log saves a property change for the node that slept through it
+scenario: The quorum log preserves a property change for a node that was down
 about: >
-  NODE2 is down for maintenance while an engineer raises a property of the service on NODE1. With a node missing, the
-  cluster writes every change of its database to the quorum log (fact 86, KB 217147). Then NODE1 loses power,
-  and NODE2 is the only one to come back: its own copy of the database is from before the change. It forms the cluster
-  from the checkpoint and the log on the quorum disk (fact 84), and the change is there.
+  NODE2 is down for maintenance when an administrator changes a resource property on NODE1. While a node is down, the
+  cluster writes every database change to the quorum log (fact 86, KB 217147). Then NODE1 loses power, and only NODE2
+  starts. Its copy of the database is outdated, but it forms the cluster from the database checkpoint and the log on
+  the quorum disk (fact 84), so the change is kept.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,9 +1,9 @@
-scenario: An edit and a power loss race for the quorum disk, and the save latency is the finish line
+scenario: An edit survives a power loss only if its save finishes first
 about: >
-  Somebody changes the port within half a minute, and within the same half minute the node loses power. Whoever types
-  first has to be through with the save, or the other node never hears of it. The run without a seed is kept;
-  `failsim check` finds each way in which it can end otherwise, and `failsim check --map edit --map step/2` draws where:
-  kept above the line, lost where the power goes within 300 ms of the edit.
+  An administrator changes the port at some time within 30 seconds, and the node loses power in about the same period.
+  The other node gets the change only if the save finishes before the power loss. Without a seed, the edit is kept.
+  `failsim check` finds the other outcomes. `failsim check --map edit --map step/2` plots them: the edit is kept above
+  the line, and lost if power fails within 300 ms after it.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

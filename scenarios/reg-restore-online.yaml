@@ -1,7 +1,8 @@
-scenario: A reg restore while online is not noticed, and a crash before the next save loses it
+scenario: The cluster does not detect a reg restore, so a crash before the next save loses it
 about: >
-  The right node, the right time, and the one command whose change raises no notification: RegRestoreKey (winreg
-  RegNotifyChangeKeyValue; trap 132). No save follows until offline; a crash before that loses it, an hour later.
+  The change is made on the owner node while the resource is online. However, reg restore calls RegRestoreKey, which
+  raises no change notification (winreg RegNotifyChangeKeyValue; fact 132). Nothing is saved until the resource goes
+  offline, so even a crash an hour later loses the change.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

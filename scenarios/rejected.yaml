@@ -1,7 +1,7 @@
-scenario: A command that fails changes nothing, and says so
+scenario: A command that fails reports an error and changes nothing
 about: >
-  The value that should be deleted is not there, the node that should be changed is down, the application that
-  should write does not run. None of this is a loss: the error was on the screen.
+  Three commands fail: the value to delete does not exist, the writing application is not running, and the target node
+  is down. These writes count as rejected, not lost, because each command reported an error.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

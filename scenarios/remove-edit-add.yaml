@@ -1,7 +1,8 @@
-scenario: An edit between removing a checkpoint and adding it again is kept
+scenario: An edit made between removing a checkpoint and adding it again is kept
 about: >
-  The other cure, for a service that cannot run with its present settings: take the resource offline, remove the
-  checkpoint, repair, add it again, bring it online (KB 912397). Adding saves what stands there now.
+  Use this procedure when a service cannot run with its current settings: take the resource offline, remove the
+  checkpoint, correct the value, add the checkpoint again, and bring the resource online (KB 912397). Adding the
+  checkpoint saves the key's current contents.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -11,7 +12,7 @@ cluster:
         SQL Server: {checkpoints: ['Software\Microsoft\Microsoft SQL Server\MSSQL.1\MSSQLSERVER']}
 registry:
   all:
-    HKLM\Software\Microsoft\Microsoft SQL Server\MSSQL.1\MSSQLSERVER: {TcpPort: '1433 '}   # a stray blank
+    HKLM\Software\Microsoft\Microsoft SQL Server\MSSQL.1\MSSQLSERVER: {TcpPort: '1433 '}   # a trailing space
 steps:
   - at: 10s
     do: cluster res "SQL Server" /offline /wait

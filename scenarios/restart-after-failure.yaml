@@ -1,8 +1,8 @@
-scenario: A service that dies is restarted from its checkpoint, and an edit made while it was dead is undone
+scenario: Restarting a failed service restores its checkpoint and reverts an edit made during the restart
 about: >
-  The process dies, LooksAlive notices within five seconds, the resource fails and is restarted (RestartAction,
-  MSDN). A restart is an online like any other: the checkpoint is restored first. What was changed between death and
-  notice was watched, and is saved; what is changed while the resource is Failed is not.
+  The process crashes. The LooksAlive check detects this within five seconds, and the cluster restarts the resource
+  (RestartAction, MSDN). As always, it restores the checkpoint before the resource comes online. A change made before
+  the failure is detected is saved, because the key is still monitored. A change made after that is not saved.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -10,18 +10,18 @@ cluster:
       preferred_owners: [NODE1]
       resources:
         Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler']}
-  timing: {checkpoint_restore: 2s}     # a large image: long enough to type into the gap
+  timing: {checkpoint_restore: 2s}     # a slow restore leaves time for an edit
 registry:
   all: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 80, Log: 0}}
 steps:
   - at: 11s
     fault: fail
     resource: Spooler
-  - at: 12s      # dead, not yet noticed (the poll is at 15 s): the watch still stands
+  - at: 12s      # the crash is not detected until 15 s, so the key is still monitored
     on: NODE1
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Log /t REG_DWORD /d 1 /f
     as: log
-  - at: 16s      # noticed, being restarted: the restore is on its way
+  - at: 16s      # the resource is restarting, and the restore is in progress
     on: NODE1
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f
     as: port

@@ -1,7 +1,7 @@
 scenario: A node that never had the key gets it when the resource comes online there
 about: >
-  "When the resource goes online, the local key is updated from the checkpoint" (KB 174070): the tree is restored on
-  the new node before the resource's own start (MSDN checkpointing), also where the node has never seen the key.
+  When a resource comes online, the cluster updates the local key from the checkpoint (KB 174070). It restores the key
+  and its subkeys before the resource starts (MSDN checkpointing), even on a node where the key did not exist.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,7 +1,7 @@
-scenario: A restore that fails leaves a kept change out of the service
+scenario: When a restore fails, the service runs without a change that was saved
 about: >
-  The queue service's key is saved as it should be. On the other node another service holds the key open when the group
-  arrives: the restore fails with event 1024, and the queue runs there on that node's older limit (KB 310327).
+  The change to the queue service's key is saved correctly. When the group moves, another process has the key open on
+  the new owner node. The restore fails with event 1024, and the service runs with that node's old quota (KB 310327).
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,7 +1,7 @@
-scenario: A value deleted while the service was offline comes back
+scenario: A value deleted while the resource is offline comes back
 about: >
-  A deletion is a change like any other: made while nobody watches, it is undone by the next restore, and the value
-  that the engineer saw vanish is there again (KB 174070, MSDN checkpointing: replaced, fact 7).
+  A deletion made while the resource is offline is not saved, like any other offline change. The next restore replaces
+  the whole key, so the deleted value reappears (KB 174070; MSDN checkpointing; fact 7).
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,8 +1,8 @@
-scenario: A change made while online is kept, whenever the group moves afterwards
+scenario: A change made while the resource is online is kept, no matter when the group moves
 about: >
-  The procedure that works: change the value on the node where the service is online, and move the group whenever it
-  suits. The save at offline catches what the save on change has not brought through yet. One run shows it for one
-  moment; `failsim check` proves it for every moment of the window and every latency of the disk.
+  This is the safe procedure: change the value on the owner node while the resource is online, and then move the group
+  at any time. If the change has not been saved yet, it is saved when the resource goes offline. `failsim run` shows
+  one timing. `failsim check` proves the result for every move time and disk latency in the given ranges.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,8 +1,8 @@
-scenario: A change that no watch noticed is saved when the resource goes offline
+scenario: A change that the cluster did not detect is saved when the resource goes offline
 about: >
-  "When it is brought offline, all its checkpoints are saved" (KB 174070). reg restore raises no notification
-  (winreg RegNotifyChangeKeyValue), so the key it brought back reaches the quorum disk only now, in time for the
-  other node.
+  When a resource is taken offline, all its checkpoints are saved (KB 174070). reg restore raises no change
+  notification (winreg RegNotifyChangeKeyValue), so its change reaches the quorum disk only then. That is still in
+  time for the move to the other node.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -22,7 +22,7 @@ steps:
     on: NODE1
     do: reg restore HKLM\SOFTWARE\Contoso\Mail template.hiv
     as: template
-  - at: 40s   # twenty quiet seconds: no save, because nothing was noticed
+  - at: 40s   # still not saved after 20 seconds, because the change was not detected
     do: Move-ClusterGroup -Name "Mail Group" -Node NODE2
 until: 2min
 expect:

@@ -1,8 +1,8 @@
-scenario: The engine of MSCS saves on change and at offline, so that the same change comes along
+scenario: MSCS saves a key when it changes and when the resource goes offline, so the change is kept
 about: >
-  The twin of `merely-conforming`: the same change, and the same moves there and back. MSCS does what the protocol only
-  recommends, and saves a change while the resource is online; and what the protocol does not mention at all, and saves
-  when it is brought offline (KB 174070). The switches are written out here; they are the default.
+  This scenario makes the same change and the same moves as `merely-conforming`. Microsoft Cluster Service (MSCS)
+  saves changes while the resource is online, which the protocol only recommends. It also saves when the resource goes
+  offline, which the protocol does not mention (KB 174070). Both engine settings shown here are the defaults.
 cluster:
   engine: {saves_on_change: true, saves_on_offline: true}
   nodes: [NODE1, NODE2]

@@ -1,8 +1,8 @@
-scenario: Whether a failure saves the checkpoints is nobody's word, and decides about a change
+scenario: An undetected change is kept if the cluster saves checkpoints when a resource fails
 about: >
-  No document says what becomes of a checkpoint when its resource fails instead of being brought offline; the default
-  here is that nothing is saved (assumed). This engine saves. The template came back by reg restore, which raises no
-  notification (winreg RegNotifyChangeKeyValue), and so waited for a save that a failure alone does not bring.
+  Microsoft does not document whether checkpoints are saved when a resource fails. By default, failsim assumes that
+  they are not. This scenario turns that save on. The change is made with reg restore, which raises no change
+  notification (winreg RegNotifyChangeKeyValue), so only the save on failure preserves it.
 cluster:
   engine: {saves_on_failure: true}
   nodes: [NODE1, NODE2]

@@ -1,8 +1,9 @@
-scenario: Without a watch a change waits for the next offline, and a crash comes first
+scenario: If checkpoints are saved only when a resource goes offline, a crash leaves a change behind
 about: >
-  Half of the gap: this engine saves when the resource is brought offline, but does not watch (MS-CMRP 3.1.4.3.1.21
-  lets it: MAY, SHOULD). An orderly move takes the first change along. The second has stood for half an hour when its
-  node loses power, and what MSCS had on the quorum disk within a second is on the dead node alone.
+  In this scenario, the checkpoint engine saves when the resource goes offline but does not monitor the key, which the
+  protocol allows (MS-CMRP 3.1.4.3.1.21: MAY, SHOULD). A planned move saves the first change. The second change is
+  half an hour old when its node loses power, and it remains only on that node. Microsoft Cluster Service (MSCS) would
+  have saved it within a second.
 cluster:
   engine: {saves_on_change: false}
   nodes: [NODE1, NODE2]

@@ -1,10 +1,10 @@
-scenario: The share that is the witness fails unnoticed, and with the next node the service stops
+scenario: After the file share witness fails unnoticed, one node failure stops the cluster
 about: >
-  Two nodes and a file share: two of three votes are enough, so that the cluster survives the loss of any one. The share
-  fails first (event 1069), and nobody minds, since nothing stops. Votes are never adjusted below three where there is a
-  witness, so that when one node loses power the other has one vote of three and stops (event 1177), service and all
-  (askcore 2016-03-21). The change that was made between the two failures was saved on both nodes, and is there when the
-  second node is back.
+  With two nodes and a file share witness, the cluster needs two of three votes and survives the loss of any one. The
+  share fails first (event 1069), and the failure goes unnoticed because nothing stops. In a cluster with a witness,
+  dynamic quorum never reduces the votes below three. When one node then loses power, the other has one vote of three,
+  so its Cluster service and the resource stop (event 1177; askcore 2016-03-21). The change made between the two
+  failures was saved on both nodes, and is intact when the second node returns.
 cluster:
   profile: wsfc
   nodes: [NODE1, NODE2]
@@ -27,7 +27,7 @@ steps:
     fault: crash
     node: NODE2
   - at: 2min
-    do: Start-ClusterNode NODE1 -Wait 0     # it waits for the other: one vote of three
+    do: Start-ClusterNode NODE1 -Wait 0     # with one vote of three, NODE1 waits for NODE2
   - at: 3min
     fault: boot
     node: NODE2

@@ -1,8 +1,8 @@
-scenario: Two resources register one key, and the second to come online rolls the first one's value back
+scenario: When two resources checkpoint the same key, one reverts the other's change
 about: >
-  "They clobber each other when one fails over to the other's node; use different key names per instance" (MSDN
-  checkpointing; trap 136). The first instance's change is saved in its own checkpoint; the second instance's
-  checkpoint is older, and is restored under the first one's feet.
+  Two resources that checkpoint the same key overwrite each other when one fails over to the other's node. Use a
+  different key for each instance (MSDN checkpointing; fact 136). Here, the first resource's change is saved in its
+  own checkpoint. The second resource's older checkpoint is then restored over it while the first is still running.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

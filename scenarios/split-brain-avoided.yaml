@@ -1,9 +1,9 @@
-scenario: The network between two nodes is cut, and only one of them goes on
+scenario: When the network between two nodes fails, the quorum disk prevents a split brain
 about: >
-  Both nodes run, and neither hears the other. Each could think that it has to take over; then a service would run
-  twice, on one disk. The quorum disk decides (facts 76-80, KB 176320): its owner goes on renewing the
-  reservation, the other one challenges it, is refused after the arbitration time, and stops its own cluster service.
-  Its groups come online on the owner. What had been saved before the cut follows them.
+  Both nodes are running, but they cannot communicate. If each took over, the service would run twice on the same
+  disk. The quorum disk prevents this (facts 76-80, KB 176320). Its owner keeps renewing the reservation. The other
+  node challenges the reservation, loses the arbitration, and stops its Cluster service. Its groups come online on the
+  disk's owner, with the changes that were saved before the network failed.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,9 +1,8 @@
-scenario: A node that missed a change forms the cluster, and the change is undone everywhere
+scenario: An outdated node forms the cluster, and a property change is reverted on every node
 about: >
-  The same maintenance as in quorum-log-saves, but the quorum log is damaged before NODE2 starts. It cannot form the
-  cluster from the quorum disk, so it does from its own copy of the database, "even if that is older" (fact 84,
-  KB 217147), and says so in event 1019. The old state is the truth now: NODE1, where the change was made, joins and
-  takes the database of its sponsor (fact 83). Whoever lost the log should have started NODE1 first.
+  This is the same maintenance as in quorum-log-saves, but the quorum log is damaged before NODE2 starts. NODE2 logs
+  event 1019 and forms the cluster from its own, older copy of the database (fact 84, KB 217147). When NODE1 joins, it
+  replaces its newer database with NODE2's (fact 83), and the change is lost. Starting NODE1 first would have kept it.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

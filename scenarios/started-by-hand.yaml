@@ -1,7 +1,8 @@
-scenario: A service started by hand runs on its own values until the cluster brings it online
+scenario: Changes are lost when a clustered service is started outside the cluster
 about: >
-  The service is started from the Services panel: its edits are real, but for the cluster the resource is Offline,
-  nothing watches, and the next online restores over them (KB 188674, KB 238063; trap 140).
+  The service is started from the Services console and writes to the registry. The cluster still considers the
+  resource offline, so it does not monitor the key. When the resource comes online, the checkpoint overwrites the
+  changes (KB 188674, KB 238063; fact 140).
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -17,7 +18,7 @@ steps:
   - on: NODE1
     do: net start MSSQLServer
   - at: +30s
-    app: SQL Server          # the service configures itself, as its administrator told it
+    app: SQL Server          # the service writes a setting that its administrator changed
     do: reg add HKLM\SOFTWARE\Contoso\Sql /v Memory /t REG_DWORD /d 2048 /f
     as: memory
   - at: +30s

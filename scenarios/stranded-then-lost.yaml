@@ -1,8 +1,8 @@
-scenario: An edit stranded by a failover is undone when the group comes home
+scenario: An edit left behind by a failover is reverted when the group moves back
 about: >
-  The edit is made while the resource is offline, and before it comes online again the group moves. On the old node
-  the new value still stands, where nobody reads it; it looks saved to whoever opens regedit there. It goes when the
-  group returns (KB 174070; MSDN checkpointing).
+  The edit is made while the resource is offline, and the group moves before it comes online again. The new value
+  remains on the old node. It looks correct in regedit there, but the service does not use it. When the group moves
+  back, the checkpoint overwrites it (KB 174070; MSDN checkpointing).
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -19,7 +19,7 @@ steps:
     as: edit
   - do: cluster group "Print Group" /moveto:NODE2 /wait
   - do: cluster res Spooler /on /wait
-  - at: 5min     # for five minutes all is well on NODE2, with the old port
+  - at: 5min     # the service has been running on NODE2 with the old port
     do: cluster group "Print Group" /moveto:NODE1 /wait
 until: 6min
 expect:

@@ -1,7 +1,8 @@
 scenario: An edit made offline is left behind on the old node by a failover
 about: >
-  The first half of the story of the stranded edit: the group has moved on, the value stands on a node that does
-  not host the service, and no checkpoint holds it. It is not lost yet; it is only where it does nothing.
+  The edit is made while the resource is offline, and then the group fails over. The new value is in no checkpoint and
+  exists only on the old node. It has not been overwritten yet, but the service does not use it. See
+  stranded-then-lost for what happens next.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

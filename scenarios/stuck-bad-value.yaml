@@ -1,8 +1,8 @@
-scenario: A bad value that was saved while online cannot be repaired offline
+scenario: A bad value that was saved while the resource was online cannot be corrected offline
 about: >
-  A wrong database path is saved while the service runs. Now the service cannot live, so it is never online long
-  enough to be corrected, and each offline repair is undone by the next restore. The way out is to remove the
-  checkpoint, repair, and add it again (KB 912397, KB 290651; trap 128).
+  A wrong database path is saved while the service is running. The service then fails, so it is never online long
+  enough to correct the path, and the next restore reverts every offline correction. To fix this, remove the
+  checkpoint, correct the value, and add the checkpoint again (KB 912397, KB 290651; fact 128).
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -18,9 +18,9 @@ steps:
     do: reg add HKLM\SOFTWARE\Contoso\Sql\Parameters /v SQLArg0 /d "-dD:\dta\master.mdf" /f
     as: mistake
   - at: 20s
-    fault: fail        # the service finds no database and dies
+    fault: fail        # the service cannot find its database and fails
     resource: SQL Server
-  - at: 40s            # the repair looks right, and is made while the resource is not online
+  - at: 40s            # the correct path is set while the resource is not online
     on: NODE1
     do: reg add HKLM\SOFTWARE\Contoso\Sql\Parameters /v SQLArg0 /d "-dD:\data\master.mdf" /f
     as: repair

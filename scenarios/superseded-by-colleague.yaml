@@ -1,7 +1,8 @@
-scenario: A colleague's later change replaces mine, and no cluster is to blame
+scenario: A colleague's later change replaces an earlier one
 about: >
-  Two operators set the same value while the service is online. Both did it right; the later one wins, on every
-  node. A loss that is nobody's fault should not be blamed on the failover.
+  Two administrators set the same value while the resource is online. Both changes are made correctly, and the later
+  one takes effect on every node. The first is reported as superseded, not lost, because the failover did not revert
+  it.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,10 +1,10 @@
-scenario: Of two nodes without a witness the one with the vote dies, and a repair on the other is undone
+scenario: A two-node cluster without a witness loses quorum, and an edit made during the outage is reverted
 about: >
-  Two nodes and no witness: dynamic quorum leaves one vote, the second node's (dbi-services, minimal configurations II).
-  That node loses power. The first one is well, runs the service, and stops it all the same: it has no vote (1177). An
-  engineer uses the outage to change the port on the node that is left. When the node with the vote is back, both form
-  the cluster again, the service comes online from its checkpoint, and the change is gone. It should have been made while
-  the service was online; and the cluster should have had a witness.
+  With two nodes and no witness, dynamic quorum leaves one vote, which belongs to NODE2 (dbi-services, minimal
+  configurations II). NODE2 loses power. NODE1 is healthy but has no vote, so it stops the service (event 1177).
+  During the outage, an administrator changes the port on NODE1. When NODE2 returns, the cluster forms again and
+  restores the checkpoint over the change. To avoid this, make changes while the resource is online, and configure a
+  witness.
 cluster:
   profile: wsfc
   nodes: [NODE1, NODE2]

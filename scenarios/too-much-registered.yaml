@@ -1,7 +1,8 @@
-scenario: A service's root key is registered, and one node's start type is pressed on the other
+scenario: Checkpointing a service's root key copies one node's start type to the other
 about: >
-  Start=Disabled (4) was saved while the service ran, because the root service key was checkpointed; repairing it
-  offline is undone at each online. Register only Parameters and Diagnostics (KB 290651, KB 237541; trap 135).
+  The service's root key is checkpointed, so Start=4 (Disabled) is saved while the service is running. An offline
+  correction is reverted each time the resource comes online. Checkpoint only the Parameters and Diagnostics subkeys
+  (KB 290651, KB 237541; fact 135).
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -13,13 +14,13 @@ registry:
   NODE1: {HKLM\SYSTEM\CurrentControlSet\Services\MSExchangeMTA: {Start: 3}}
   NODE2: {HKLM\SYSTEM\CurrentControlSet\Services\MSExchangeMTA: {Start: 3}}
 steps:
-  - at: 10s     # somebody disables the service on the node that runs it: noticed and saved
+  - at: 10s     # the service is disabled on the owner node, and the change is saved
     on: NODE1
     do: Set-ItemProperty HKLM:\SYSTEM\CurrentControlSet\Services\MSExchangeMTA Start 4
     as: disabled
   - at: 60s
     do: Move-ClusterGroup "Exchange Group" NODE2
-  - at: +10s    # NODE2 is disabled now, too; the repair is made as one does it, offline
+  - at: +10s    # the service is now also disabled on NODE2; the correction is made offline
     do: Stop-ClusterResource MTA
   - on: NODE2
     do: Set-ItemProperty HKLM:\SYSTEM\CurrentControlSet\Services\MSExchangeMTA Start 3

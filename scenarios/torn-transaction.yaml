@@ -1,8 +1,8 @@
-scenario: A crash between two writes that belong together leaves half of them in the checkpoint
+scenario: A crash during two related writes leaves only the first in the checkpoint
 about: >
-  The application changes host and port, a second apart; the engine saves after each change, as it must, for it
-  cannot know what belongs together. The node dies in between, and the other one starts with the new host and the
-  old port.
+  The application changes the host and then, one second later, the port. The cluster cannot know that the two belong
+  together, so it saves after each change. The node crashes between the two saves, and the other node starts with the
+  new host and the old port.
 cluster:
   nodes: [NODE1, NODE2]
   groups:
@@ -20,7 +20,7 @@ steps:
       - reg add HKLM\SOFTWARE\Contoso\Link /v Host /d beta /f
       - reg add HKLM\SOFTWARE\Contoso\Link /v Port /t REG_DWORD /d 2 /f
     as: change
-  - at: 11.1s     # the second write was made at 11 s, its save would have ended at 11.2 s
+  - at: 11.1s     # the second write was at 11 s; its save would have finished at 11.2 s
     fault: crash
     node: NODE1
 until: 1min

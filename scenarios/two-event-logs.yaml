@@ -1,9 +1,9 @@
-scenario: Two event logs, whose clocks differ, send an engineer to the wrong node
+scenario: Clock skew between two event logs leads an administrator to edit a passive node
 about: >
-  The service failed on NODE2, went to NODE1, failed there too, and came back to NODE2. The engineer on call reads both
-  event logs in order of their time stamps to see where it runs now. But NODE2's clock is five minutes ahead, so its
-  failure, which came first, stands last: "it failed on NODE2 in the end, so it must be on NODE1". The bad value is
-  corrected on NODE1, while the service is online on NODE2. Nothing saves that edit; ask the cluster, not the logs.
+  The service fails on NODE2, moves to NODE1, fails there too, and returns to NODE2. The on-call administrator sorts
+  both event logs by time to find where it is running. NODE2's clock is five minutes fast, so its failure appears
+  last, and the service seems to be on NODE1. The administrator corrects the value on NODE1, a passive node, so the
+  edit is not saved. To find the owner node, query the cluster instead of the logs.
 cluster:
   nodes: [NODE1, NODE2]
   clocks:

@@ -1,8 +1,9 @@
-scenario: The edit of an offline resource equals what its node has, and nobody has read the checkpoint
+scenario: An offline edit has an unknown result when the checkpoint's contents are unknown
 about: >
-  The cluster was imported while the spooler was offline. Setting a value to what the registry shows looks harmless, and
-  changes nothing that could be seen; the checkpoint may hold something else all the same, which comes back at the next
-  online. The same command typed while the resource is online is saved.
+  The cluster's data was collected while the spooler was offline, so the contents of its checkpoint are unknown. The
+  first edit sets a value to what the registry already shows. The checkpoint might still contain different data, which
+  would be restored when the resource comes online. The same kind of edit is kept when it is made while the resource
+  is online.
 cluster:
   profile: wsfc
   nodes: [NODE1, NODE2]

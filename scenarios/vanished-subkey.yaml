@@ -1,7 +1,8 @@
-scenario: A subkey added while the service was offline vanishes
+scenario: A subkey added while the resource is offline is deleted
 about: >
-  The restore replaces the whole tree: what the image lacks is deleted. Exchange's "Restore in Progress" key, added
-  while the store was offline, was gone after online (KB 188674; RegRestoreKey has exactly this meaning).
+  A restore replaces the whole key, so it deletes anything that is not in the checkpoint. Exchange's "Restore in
+  Progress" key was added while the store was offline, and disappeared when the store came online (KB 188674;
+  RegRestoreKey behaves the same way).
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,8 +1,8 @@
-scenario: What is written below a volatile key is never in a checkpoint
+scenario: Values under a volatile key are never saved in a checkpoint
 about: >
-  Volatile keys live in memory only; RegSaveKey leaves them out (winreg RegSaveKey; trap 141). The service writes
-  where the change is noticed and saved, and still the image does not hold it. That the restore removes the key
-  locally is assumed: no document decides it.
+  Volatile keys exist only in memory, and RegSaveKey skips them (winreg RegSaveKey; fact 141). The cluster detects the
+  service's change and saves a checkpoint, but the checkpoint does not include the volatile key. failsim assumes that
+  a restore also removes the local volatile key; this is not documented.
 cluster:
   nodes: [NODE1, NODE2]
   groups:

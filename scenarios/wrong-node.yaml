@@ -1,7 +1,7 @@
-scenario: An edit on the node that does not run the service is lost at the next failover
+scenario: An edit on a passive node is lost at the next failover
 about: >
-  He edits on the node at which he sits; the group runs on the other one. The value stands there, seen by nobody,
-  until a failover restores the checkpoint over it (KB 199756; MSDN checkpointing; trap 130).
+  An administrator edits the registry on NODE2 while the group is running on NODE1. The cluster does not save the
+  change. At the next failover, it restores the checkpoint over it (KB 199756; MSDN checkpointing; fact 130).
 cluster:
   nodes: [NODE1, NODE2]
   groups:

@@ -1,9 +1,9 @@
-scenario: In a partition an operator edits on the side that loses
+scenario: An edit on the losing side of a network partition is lost
 about: >
-  The network is cut, and for some seconds the service still runs where it ran: on the side that does not own the quorum
-  disk. An operator there sees it online and makes his change as the book says, on the hosting node while the resource
-  is online. But no save reaches the quorum disk from there, and seconds later that node's cluster service gives way.
-  The other node starts the service from the old image; when the group returns, the change is undone (facts 76-80).
+  After the network is partitioned, the service keeps running for a few seconds on the node that does not own the
+  quorum disk. An administrator there sees the resource online and makes a change, as recommended. However, the save
+  cannot reach the quorum disk, and the node's Cluster service stops seconds later. The other node starts the service
+  with the old checkpoint. When the group moves back, the change is reverted (facts 76-80).
 cluster:
   nodes: [NODE1, NODE2]
   groups:
