@@ -1,11 +1,16 @@
-"""failsim: will my registry change survive the next failover?
+"""Check whether registry changes survive a failover in a Windows failover cluster.
 
-A deterministic simulation of Microsoft Cluster Server with the real registry checkpoint engine inside. The public
-names are resolved when they are first used, so that `import failsim` costs nothing.
+    result = failsim.run(failsim.runbook("change.ps1", "cluster.yaml"))
+    result.passed   # True, False, or None for inconclusive
+    result.reasons  # why it did not pass
+
+Names are imported on first use, so `import failsim` is fast.
 """
 
 from __future__ import annotations
 
+from importlib import import_module
+from importlib.util import find_spec
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -73,6 +78,8 @@ __all__ = [
     "stream",
     "sweep",
 ]
+if find_spec("hypothesis") is None:
+    __all__.remove("strategies")
 
 _HOMES = {
     "AnomalyKind": "failsim.history.verdict",
@@ -108,11 +115,13 @@ _HOMES = {
 }
 
 
+def __dir__() -> list[str]:
+    return [*__all__, "__doc__", "__file__", "__name__", "__path__"]
+
+
 def __getattr__(name: str) -> object:
     if name not in _HOMES and name != "strategies":
         raise AttributeError(f"module 'failsim' has no attribute {name!r}")
-    from importlib import import_module  # noqa: PLC0415 - what is not used is not imported
-
     if name == "strategies":
-        return import_module("failsim.strategies")  # for Hypothesis, where that is installed
+        return import_module("failsim.strategies")
     return getattr(import_module(_HOMES[name]), name)

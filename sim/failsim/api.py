@@ -1,10 +1,15 @@
-"""The library's door: scenarios in, verdicts out. The command line is a thin layer over this."""
+"""The Python API. The command line is a thin layer over these functions.
+
+Wherever a function takes a scenario or a cluster, it also takes the path of a scenario file, or of a collected cluster
+(a folder or a `.zip`). A time is a string such as `"10min"`, or an integer number of microseconds.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import Executor
 from functools import partial
+from os import PathLike, fspath
 from pathlib import Path, PureWindowsPath
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -40,29 +45,31 @@ from failsim.scenario.words import find
 from failsim.simulated.run import begun, images_at_end
 from msgspec.structs import asdict, replace
 
+ScenarioOrPath = Scenario | str | PathLike[str]
+
 
 def import_cluster(path: str | Path) -> Scenario:
-    """A scenario that begins as a collected cluster stands: a folder that the collector wrote, or a `.zip` of it.
+    """Build a scenario from a collected cluster: a folder that the collector wrote, or a `.zip` of it.
 
-    `about` says what was left out and assumed. Raises `failsim.ClusterError` for what holds no cluster.
+    The scenario's `about` lists what was omitted or assumed. Raises `failsim.ClusterError` if it cannot be read.
     """
     try:
         return scenario_imported(imported(read_cluster(path), "registry"))
     except ScenarioError as error:  # of names that no scenario can have
         raise ClusterError(
-            f"{path}: comes to no scenario: {error.problem}; leave that out, or collect it again"
+            f"{path}: cannot be imported: {error.problem}; remove that item, or collect the cluster again"
         ) from None
 
 
 def scenario_imported(found: Imported) -> Scenario:
-    """The scenario of a collected cluster, without files of its own. Raises `failsim.ScenarioError`."""
+    """Load an imported cluster as a scenario that refers to no files. Raises `failsim.ScenarioError`."""
     with TemporaryDirectory(prefix="failsim-") as folder:
         write_imported(found, Path(folder, "cluster.yaml"))
         return replace(loader.load(Path(folder, "cluster.yaml")), file="")
 
 
 def write_imported(found: Imported, path: Path) -> None:
-    """The scenario of a collected cluster as a file, with the files beside it. Raises `failsim.ClusterError`."""
+    """Write an imported cluster as a scenario file, with its registry files. Raises `failsim.ClusterError`."""
     for name in found.files:
         if (parts := PureWindowsPath(name)).anchor or ".." in parts.parts:
             raise ClusterError(f"{quoted(name)} would be written outside the scenario's folder; correct the name")
@@ -74,21 +81,21 @@ def write_imported(found: Imported, path: Path) -> None:
 
 
 def load(path: str | Path) -> Scenario:
-    """The scenario in a file.
+    """Load a scenario file.
 
-    Raises `failsim.ScenarioError`: `.file`, `.line`, `.column`, and the message as on the command line.
+    Raises `failsim.ScenarioError`, which has `.file`, `.line`, `.column` and the message that the command line prints.
     """
     return loader.load(path)
 
 
 def loads(text: str | bytes, *, folder: str | Path | None = None) -> Scenario:
-    """The scenario in a text; files that it names are looked for in `folder`. Raises `failsim.ScenarioError`."""
+    """Load a scenario from YAML text; files that it names are read from `folder`. Raises `failsim.ScenarioError`."""
     return loader.loads(text, folder=None if folder is None else Path(folder))
 
 
 def runbook(
     file: str | Path,
-    cluster: Scenario,
+    cluster: ScenarioOrPath,
     *,
     text: str | bytes | None = None,
     on: str | None = None,
@@ -99,25 +106,30 @@ def runbook(
     harmless: Iterable[str] = (),
     any_owner: bool = False,
 ) -> Scenario:
-    """The scenario in which the commands of a text are typed on a cluster, and then the next failover strikes.
+    """Build the scenario that runs a script or ticket on a cluster and then fails over. Pass it to `run` or `check`.
 
-    It expects that every write survives, and names each by its line: `failsim.run(...).writes["line 7"]`. `text`: what
-    the file says, where it is not read. `on`: the node on which it is typed. `pace`: the time from line to line, or
-    any in a window (`5s-10min`), which `check` covers whole; by default 30 s, and none where a shell runs the text.
+    The scenario expects every write to survive, and labels each by its line: `failsim.run(...).writes["line 7"]`.
 
-    `arguments`: the script's arguments, as words: `["-Port", "8080"]`. `call`: a PowerShell command that runs after the
-    script has defined its functions. `env`: environment variables. `harmless`: the names of unsupported commands that
-    change no registry, service or cluster. The result lists each of these under `assumptions`.
+    - `text`: the content to use instead of reading `file`.
+    - `on`: the node that runs the script.
+    - `pace`: the time between lines, or a range (`5s-10min`) that `check` covers completely. The default is 30 s for
+      commands entered one by one, and no delay for a script.
+    - `arguments`: the script's arguments, such as `["-Port", "8080"]`.
+    - `call`: a PowerShell command to run after the script has defined its functions.
+    - `env`: environment variables.
+    - `harmless`: unsupported commands that you declare to change no registry, service or cluster.
+    - `any_owner`: if the script passes only because of which node owns a role, return the scenario with the other owner
+      instead. Running it fails, as `--any-owner` does.
 
-    `any_owner`: if the procedure passes, but not with another owner of a role that it touches, return the scenario in
-    which that node owns the role. Its run then fails, as `--any-owner` does.
-    Raises ValueError, and `failsim.ScenarioError` with the text's place.
+    Results list `arguments`, `call`, `env` and `harmless` under `assumptions`. Raises `ValueError` for an invalid
+    option, and `failsim.ScenarioError` with the location for an invalid script.
     """
     from failsim.explore.rehearsal import rehearsal  # noqa: PLC0415 - the shells are loaded where they are needed
     from failsim.scenario.runbook import RUNBOOK_FILE, parse_pace  # noqa: PLC0415 - as above
     from failsim.scenario.saved import read_saved  # noqa: PLC0415 - as above
     from failsim.scenario.scripted import procedure  # noqa: PLC0415 - as above
 
+    cluster = as_scenario(cluster)
     name = str(file)
     saved = read_saved(read_bytes(Path(file), name, RUNBOOK_FILE) if text is None else text, name, cluster.code_page)
     node = None if on is None else find(on, cluster.cluster.nodes)
@@ -137,20 +149,22 @@ def runbook(
     return (other_owners(found, cluster, rehearse, every=True).worst if any_owner else None) or found
 
 
-def owner_conditions(file: str | Path, cluster: Scenario, **options: Any) -> tuple[OwnerCondition, ...]:
-    """The owners on which a procedure's pass depends, each with the guard to add. `options`: those of `runbook`.
+def owner_conditions(file: str | Path, cluster: ScenarioOrPath, **options: Any) -> tuple[OwnerCondition, ...]:
+    """Return the role owners that a script's pass depends on, each with a guard to add to the script.
 
-    Empty if the procedure passes with every owner, or does not pass at all. Raises as `runbook` does.
+    The result is empty if the script passes with every owner, or does not pass. `options` and errors are as for
+    `runbook`.
     """
 
     def rehearse(under: Scenario) -> Scenario:
         return runbook(file, under, **{**options, "any_owner": False})
 
+    cluster = as_scenario(cluster)
     return other_owners(rehearse(cluster), cluster, rehearse, every=True).conditions
 
 
 def run(
-    scenario: Scenario,
+    scenario: ScenarioOrPath,
     *,
     seed: int | None = None,
     choices: Mapping[str, int] | None = None,
@@ -159,17 +173,20 @@ def run(
     until: int | str | None = None,
     naive: bool = False,
 ) -> Run:
-    """Run a scenario once. Pure: the same arguments give the same run, to the byte.
+    """Run a scenario once. The same arguments always give the same run, byte for byte.
 
-    `seed` draws what the scenario leaves open; `choices` say it, by name, and what they do not say is quiet.
-    `policy`: what a restore does with local changes, by default what the scenario says. `profile`: the generation of
-    the product, `nt4` or `wsfc`, by default the scenario's; what it states itself stays. `until` ends the run earlier
-    or later: `10min`, or a number of microseconds. `naive`: simulate every heartbeat, poll and renewal one by one; the
-    history is the same. Raises ValueError for a policy or profile that there is not, and for an end that is none.
+    - `seed`: pick at random the times and faults that the scenario leaves open.
+    - `choices`: set them by name instead. Any that are not named take their default.
+    - `policy`: how a restore treats local changes. The default is the scenario's.
+    - `profile`: `nt4` or `wsfc`, instead of the scenario's. Settings that the scenario states explicitly are kept.
+    - `until`: the time at which the run ends.
+    - `naive`: simulate every heartbeat, poll and renewal individually. This is slower and gives the same history.
+
+    Raises `ValueError` for an unknown policy or profile, or an invalid time.
     """
     until = _end(until)
-    chosen = scenario.cluster.policy if policy is None else Policy(policy)
     scenario = _under(scenario, profile)
+    chosen = scenario.cluster.policy if policy is None else Policy(policy)
     source = None if choices is None else Pinned(choices)
     told = tell(scenario, seed=seed, policy=chosen, until=until, source=source, pinned=choices, naive=naive)
     replay = partial(pack_token, scenario, told, seed=seed, policy=chosen, until=until)
@@ -179,7 +196,7 @@ def run(
 
 
 def stream(
-    scenario: Scenario,
+    scenario: ScenarioOrPath,
     *,
     seed: int | None = None,
     policy: str | None = None,
@@ -187,23 +204,24 @@ def stream(
     until: int | str | None = None,
     naive: bool = False,
 ) -> Iterator[AnyEvent]:
-    """The history of that run, each event as it comes: nothing is kept, so that a run may be of any length.
+    """Run a scenario and yield its events as they happen, without keeping them.
 
-    What does grow is what stands in the registries, and a seeded run's choices. Without a verdict, which needs the
-    whole history: `Verdict` makes one of it. Raises as `run` does.
+    Memory grows only with the registries' contents and a seeded run's choices. To judge the writes, pass all the events
+    to `Verdict`. Options and errors are as for `run`.
     """
+    scenario = _under(scenario, profile)
     chosen = scenario.cluster.policy if policy is None else Policy(policy)
-    return begun(_under(scenario, profile), seed=seed, policy=chosen, until=_end(until), naive=naive).stream()
+    return begun(scenario, seed=seed, policy=chosen, until=_end(until), naive=naive).stream()
 
 
-def replay(token: str, scenario: Scenario | None = None) -> Run:
-    """The run that a token means, again: an equal history, or `.diverged` says what is not as it was.
+def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:
+    """Repeat the run that a replay token describes. If the run differs, `.diverged` gives the first difference.
 
-    `scenario`: instead of the one that the token names, such as an edited one. Raises ValueError for what is no token,
-    and `failsim.ScenarioError`.
+    `scenario` replaces the scenario that the token names, for example with an edited copy. Raises `failsim.TokenError`
+    or `failsim.ScenarioError`.
     """
     recipe = unpack(token)
-    found = scenario_of(recipe) if scenario is None else scenario
+    found = scenario_of(recipe) if scenario is None else as_scenario(scenario)
     told = again(recipe, found)
     same = partial(pack_token, found, told, seed=recipe.seed, policy=recipe.policy, until=recipe.until)
     under = found if recipe.profile is None else found.under(recipe.profile)
@@ -212,7 +230,7 @@ def replay(token: str, scenario: Scenario | None = None) -> Run:
 
 
 def blame(
-    scenario: Scenario,
+    scenario: ScenarioOrPath,
     *,
     seed: int | None = None,
     policy: str | None = None,
@@ -220,20 +238,19 @@ def blame(
     until: int | str | None = None,
     at_most: int = SCHEDULES,
 ) -> dict[str, Cure | None]:
-    """By the label of each step whose writes were lost or stranded: the smallest change that would have kept them.
+    """Find the smallest change that would have kept each lost or stranded write. The result is keyed by step label.
 
-    Found by running the scenario again with the change made (`failsim.explore.blame`); None where none of those tried
-    does. Each is followed through every schedule of the scenario, `at_most` so many, and `.verified` says how far it
-    holds.
+    Each candidate is tested by running the scenario again; the value is None if none of them helps. The chosen fix is
+    then checked in up to `at_most` schedules, and `.verified` reports the outcome.
     """
     if at_most < 1:
-        raise ValueError(f"at_most={at_most}: a change holds in a schedule at least; name a number from 1 on")
+        raise ValueError(f"at_most must be at least 1, not {at_most}")
     chosen = None if policy is None else Policy(policy)
     return blame_all(_under(scenario, profile), seed=seed, policy=chosen, until=_end(until), schedules=at_most)
 
 
 def sweep(
-    scenario: Scenario,
+    scenario: ScenarioOrPath,
     *,
     seeds: int,
     policy: str | None = None,
@@ -245,17 +262,19 @@ def sweep(
     guided: bool = False,
     progress: Callable[[int, int], None] | None = None,
 ) -> Sweep:
-    """Run seeds 0 to N-1 and count what they come to; run 17 is that of `run(scenario, seed=17)`.
+    """Run a scenario with seeds 0 to `seeds` - 1 and count the outcomes. Run 17 equals `run(scenario, seed=17)`.
 
-    `guided`: each seed draws times that lie near one another, which finds rare outcomes sooner; its run is another one,
-    always the same and repeated by its token, and its shares are no estimate of how often something happens.
+    - `guided`: pick times that are close together, which finds rare outcomes sooner. The shares are then no estimate of
+      probability, and a run is repeated by its replay token, not by its seed.
+    - `executor`: any `concurrent.futures.Executor`. By default, a large sweep uses up to `jobs` worker processes. They
+      are spawned, so the calling script needs `if __name__ == "__main__":`.
+    - `out`: a folder for the results. Repeating the call resumes from it.
+    - `progress`: called as `progress(done, seeds)`.
 
-    `executor`: any `concurrent.futures.Executor`; by default processes of this machine, `jobs` at once, where the sweep
-    is worth their start (they are spawned: a script needs its `if __name__ == "__main__":`). `out`: a folder that
-    keeps what was run; the same call goes on there. `progress(done, seeds)` is told. Raises ValueError, one line.
+    Raises `ValueError` for an invalid option.
     """
     if seeds < 1:
-        raise ValueError(f"seeds={seeds}: a sweep has a run at least; name a number from 1 on")
+        raise ValueError(f"seeds must be at least 1, not {seeds}")
     swept = run_sweep(
         _under(scenario, profile),
         seeds=seeds,
@@ -271,7 +290,7 @@ def sweep(
 
 
 def check(
-    scenario: Scenario,
+    scenario: ScenarioOrPath,
     *,
     policy: str | None = None,
     profile: str | None = None,
@@ -280,15 +299,19 @@ def check(
     jobs: int = 1,
     progress: Callable[[int, int], None] | None = None,
 ) -> Check:
-    """Explore every schedule of a scenario within its bounds: what can become of each labelled write, and how.
+    """Explore every possible timing of a scenario, and report what can happen to each labeled write.
 
-    Windows of times are covered whole, to the microsecond, with every order of what happens in them and every fault of
-    `may:` at any instant. `.passed` is None where no expectation has failed and not everything was explored
-    (`.complete`, `.left`). `jobs`: so many processes (they are spawned: a script needs its `if __name__ ==
-    "__main__":`). `progress(done, left)` is told. Raises ValueError, one line.
+    Time ranges are covered to the microsecond, with every order of events and every fault of `may:` at any instant.
+    If nothing fails but the search stops after `at_most` schedules, `.passed` is None and `.reasons` says why.
+
+    - `jobs`: the number of worker processes. They are spawned, so the calling script needs
+      `if __name__ == "__main__":`.
+    - `progress`: called as `progress(done, left)`.
+
+    Raises `ValueError` for an invalid option.
     """
     if at_most < 1:
-        raise ValueError(f"at_most={at_most}: a check explores a schedule at least; name a number from 1 on")
+        raise ValueError(f"at_most must be at least 1, not {at_most}")
     checked = run_check(
         _under(scenario, profile),
         policy=None if policy is None else Policy(policy),
@@ -303,16 +326,16 @@ def check(
 
 
 def loss_map(
-    scenario: Scenario,
+    scenario: ScenarioOrPath,
     *windows: str,
     policy: str | None = None,
     profile: str | None = None,
     until: int | str | None = None,
     at_most: int = AT_MOST,
 ) -> LossMap:
-    """Where in one or two windows of a scenario its writes are kept, and where they are lost: exact regions.
+    """Compute the exact regions of one or two time ranges in which each write is kept or lost.
 
-    A window is named by the label of its step, as `step/2`, or as the choice that it is (`may/1/at/1`,
+    Name a range by its step's label, as `step/2`, or by its choice (`may/1/at/1`,
     `checkpoint_save/Spooler/00000001/1`). Raises `failsim.MapError`.
     """
     chosen = None if policy is None else Policy(policy)
@@ -323,29 +346,32 @@ def loss_map(
 
 
 def images(
-    scenario: Scenario,
+    scenario: ScenarioOrPath,
     *,
     seed: int | None = None,
     policy: str | None = None,
     profile: str | None = None,
     until: int | str | None = None,
 ) -> dict[str, bytes]:
-    r"""The files on the quorum disk when that run ends, by their paths below `Q:\MSCS` (`/` between).
+    r"""Run a scenario and return the files on the quorum disk at the end, keyed by their path below `Q:\MSCS`.
 
-    `GUID/0000000N.CPT` are the published images, which any registry tool opens; the others are the store's own.
+    Paths use `/`. `GUID/0000000N.CPT` are checkpoint images, which registry tools can open as hives. The other files
+    are internal to the checkpoint store.
     """
+    scenario = _under(scenario, profile)
     chosen = scenario.cluster.policy if policy is None else Policy(policy)
-    return images_at_end(_under(scenario, profile), seed=seed, policy=chosen, until=_end(until))
+    return images_at_end(scenario, seed=seed, policy=chosen, until=_end(until))
 
 
-def shrink(token: str, scenario: Scenario | None = None, *, write: str | None = None) -> Shrunk:
-    """The smallest scenario that shows what the run of a token does: `.text` is its YAML, `.verdict` its run.
+def shrink(token: str, scenario: ScenarioOrPath | None = None, *, write: str | None = None) -> Shrunk:
+    """Reduce the run of a replay token to the smallest scenario with the same problem.
 
-    `write`: the label or id of the write whose fate and cause it keeps; by default the first expectation that fails, or
-    else the first lost or stranded write, or anomaly. Raises ValueError, one line, and `failsim.ScenarioError`.
+    `.text` is that scenario's YAML and `.verdict` its run. `write` is the label or id of the write whose fate and cause
+    must stay the same. The default is the first failed expectation, then the first lost or stranded write, then the
+    first anomaly. Raises `ValueError` or `failsim.ScenarioError`.
     """
     recipe = unpack(token)
-    found = scenario_of(recipe) if scenario is None else scenario
+    found = scenario_of(recipe) if scenario is None else as_scenario(scenario)
     told = again(recipe, found)
     if told.departure is not None:
         raise ShrinkError(f"the run diverged: {told.departure}")
@@ -356,5 +382,18 @@ def _end(until: int | str | None) -> int | None:
     return None if until is None else microseconds(until, "until")
 
 
-def _under(scenario: Scenario, profile: str | None) -> Scenario:
+def as_scenario(scenario: ScenarioOrPath) -> Scenario:
+    """Return a scenario unchanged, or load it from the path of a scenario file or a collected cluster."""
+    if isinstance(scenario, Scenario):
+        return scenario
+    if not isinstance(scenario, str | PathLike):
+        raise TypeError(f"expected a scenario or a path, not {type(scenario).__name__}")
+    if isinstance(scenario, str) and "\n" in scenario:
+        raise ValueError("expected a scenario or a path, not several lines of text; use failsim.loads() for YAML text")
+    path = Path(scenario)
+    return import_cluster(path) if path.is_dir() or path.suffix.lower() == ".zip" else load(fspath(scenario))
+
+
+def _under(scenario: ScenarioOrPath, profile: str | None) -> Scenario:
+    scenario = as_scenario(scenario)
     return scenario if profile is None else scenario.under(Profile(profile))

@@ -52,24 +52,24 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption(
         "--failsim-update",
         action="store_true",
-        help="Write the golden verdicts of the scenarios that pass, instead of comparing with them.",
+        help="Update the golden verdicts (saved results) of passing scenarios instead of comparing with them.",
     )
     group.addoption(
         "--failsim-check",
         action="store_true",
-        help="Explore every schedule of the scenarios that leave times or faults open, not one.",
+        help="Check every possible timing of scenarios that have time ranges or optional faults.",
     )
     parser.addini(
-        "failsim_scenarios", "Globs of scenario files, or folders, from the root directory.", type="args", default=[]
+        "failsim_scenarios", "Scenario files, as globs or folders relative to the rootdir.", type="args", default=[]
     )
-    parser.addini("failsim_verdicts", "The folder of golden verdicts.", default="reports/verdicts")
+    parser.addini("failsim_verdicts", "Folder for golden verdicts (saved results).", default="reports/verdicts")
 
 
 def pytest_configure(config: pytest.Config) -> None:
     """Register the marker that every scenario has; find out which files were asked for."""
-    config.addinivalue_line("markers", "failsim(profile, policy): a scenario of failsim, run as a test")
+    config.addinivalue_line("markers", "failsim(profile, policy): a failsim scenario, run as a test")
     config.addinivalue_line(
-        "markers", "failsim_open: one that leaves times or faults open; --failsim-check explores it"
+        "markers", "failsim_open: a scenario with time ranges or optional faults; see --failsim-check"
     )
     config.stash[_CHOSEN] = chosen = _Chosen(config)
     if config.args_source is pytest.Config.ArgsSource.TESTPATHS:
@@ -125,8 +125,8 @@ class _Chosen:
         for each in self._globs:
             if not any(self._files(each)):
                 raise pytest.UsageError(
-                    f"failsim_scenarios: there is no file '{each}' in {self._root}; 'scenarios/**/*.yaml' would be all "
-                    "below scenarios"
+                    f"failsim_scenarios: no file in {self._root} matches '{each}'; "
+                    "use a pattern such as 'scenarios/**/*.yaml'"
                 )
 
 
@@ -200,13 +200,13 @@ class ScenarioItem(pytest.Item):
         verdict = run(self.scenario)
         self.user_properties += [(NOTED, f"{verdict.file}: {line}") for line in notes(verdict)]
         if not verdict.begin.expect.stated and not self.golden.exists():
-            said = f"{verdict.file} expects nothing: 'expect:' in it, or --failsim-update, says what must come out"
+            said = f"{verdict.file} has no expectations; add 'expect:', or save its result with --failsim-update"
             self.warn(pytest.PytestWarning(said))
         if verdict.passed is False:
-            told = [*story(verdict, verdict.failures), "", f"From beginning to end: failsim run {verdict.file}"]
+            told = [*story(verdict, verdict.failures), "", f"For the full timeline: failsim run {verdict.file}"]
             raise OutcomeError(verdict.failures[0], told)
         if verdict.passed is None:
-            raise OutcomeError(f"not decided: {verdict.undecided[0]}", list(verdict.undecided))
+            raise OutcomeError(f"inconclusive: {verdict.undecided[0]}", list(verdict.undecided))
         if self.open and self.config.getoption("failsim_check"):
             self._explore()
         elif self.open:
@@ -225,10 +225,10 @@ class ScenarioItem(pytest.Item):
         checked = check(self.scenario)
         if checked.counterexample is not None:
             verdict = replay(checked.counterexample, self.scenario)
-            told = [*story(verdict, verdict.failures), "", f"This schedule again: failsim replay {verdict.replay}"]
-            raise OutcomeError(f"in some schedule: {(*verdict.failures, *checked.failures)[0]}", told)
+            told = [*story(verdict, verdict.failures), "", f"To repeat this run: failsim replay {verdict.replay}"]
+            raise OutcomeError(f"fails for some timings: {(*verdict.failures, *checked.failures)[0]}", told)
         if not checked.passed:
-            headline = f"not decided: {checked.schedules} schedules were explored, and there are more"
+            headline = f"inconclusive: no failure in {checked.schedules:,} timings, but the check is incomplete"
             raise OutcomeError(headline, [headline, *checked.left])
 
     @property
@@ -260,9 +260,9 @@ class ScenarioItem(pytest.Item):
         if wanted is not None and facts(wanted) == facts(found):
             return
         if wanted is None:
-            headline = f"there is no golden verdict {name}; 'pytest --failsim-update' writes it"
+            headline = f"golden verdict {name} not found; create it with 'pytest --failsim-update'"
             raise OutcomeError(headline, [headline])
-        headline = f"the verdict is not that of {name}; if it is meant, 'pytest --failsim-update' takes it"
+        headline = f"the result differs from {name}; to accept the change, run 'pytest --failsim-update'"
         difference = unified_diff(wanted.splitlines(), found.splitlines(), name, "this run", n=1, lineterm="")
         raise OutcomeError(headline, [headline, "", *difference])
 
@@ -318,8 +318,8 @@ def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> Non
     once = sum(name == ONCE for report in reports for name, _ in getattr(report, "user_properties", ()))
     if once:
         terminalreporter.line(
-            f"failsim: {once} of the scenarios leave times or faults open, and one schedule of each was run; "
-            "--failsim-check explores all"
+            f"failsim: scenarios that ran with only one of their possible timings: {once}; "
+            "use --failsim-check to check every timing"
         )
     for line in (value for each in reports for name, value in getattr(each, "user_properties", ()) if name == NOTED):
         terminalreporter.line(f"failsim: {line}")
@@ -332,9 +332,9 @@ def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> Non
         terminalreporter.line(path)
     left = sum("failsim" in report.keywords for report in failed)
     if written or not left:
-        terminalreporter.line(f"{len(written)} written; review them as a diff" if written else "all were as they are")
+        terminalreporter.line(f"{len(written)} written; review them as a diff" if written else "all are up to date")
     if left:
-        terminalreporter.line(f"{left} not written: a verdict that is not as expected is not made golden")
+        terminalreporter.line(f"{left} not written, because only passing scenarios are saved")
 
 
 # --- scenarios in tests -------------------------------------------------------------------------------------------

@@ -1,12 +1,13 @@
-"""What the library's door hands out: results that draw themselves, and that a notebook shows as people read them.
+"""Result classes of the Python API, with plots and notebook display.
 
-Figures need matplotlib (the extra `reports`), which is imported when one is asked for.
-Holds:    `plot` draws into the axes that it is given, or into a new pyplot figure, and returns the axes.
+Every result has `passed` (True, False, or None for inconclusive) and `reasons`. `plot` draws into the given axes, or
+into a new pyplot figure, and returns the axes. It needs matplotlib (the `reports` extra).
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+from textwrap import shorten
 from typing import TYPE_CHECKING, Any
 
 from failsim.explore import check, lossmap, sweep
@@ -20,25 +21,31 @@ if TYPE_CHECKING:
 
 
 class Run(Verdict):
-    """The verdict on a run that was made here."""
+    """The result of one run."""
+
+    @property
+    def reasons(self) -> tuple[str, ...]:
+        """The failures, then everything that is inconclusive, one line each. Empty for a pass."""
+        return (*self.failures, *self.undecided)
 
     def plot(self, ax: Axes | None = None, *, linear: bool = False) -> Axes:
-        """Draw the timeline into matplotlib's axes, or into a new figure; the axes, in seconds, are returned.
-
-        Quiet spans are drawn shorter than they were, `linear` ones are not. Needs matplotlib.
-        """
+        """Draw the timeline, in seconds. Idle periods are compressed unless `linear` is true."""
         from failsim.report.figures import timeline  # noqa: PLC0415 - matplotlib, for those who draw
 
         return timeline(self, ax, linear=linear)
 
     def at(self, time: int | str) -> Moment:
-        """What stood in every registry and checkpoint at a time: `15s`, `1min30s`, or a number of microseconds.
+        """Return the contents of every registry and checkpoint at a time: `15s`, `1min30s`, or microseconds.
 
-        What happened at that very time has happened. Raises ValueError for what is no time.
+        Events at exactly that time are included. Raises `ValueError` for an invalid time.
         """
         from failsim.report.moment import Moment  # noqa: PLC0415 - for those who look
 
         return Moment(self, microseconds(time, "time"))
+
+    def __repr__(self) -> str:
+        fates = (f"{label} {fate}" for label, found in self.fates.items() for fate, _ in found)
+        return _summary(self, f"run of {self.file or self.begin.scenario!r}", _first_few(fates))
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import run  # noqa: PLC0415 - for notebooks
@@ -47,20 +54,22 @@ class Run(Verdict):
 
 
 class Check(check.Check, frozen=True, kw_only=True):
-    """What all schedules of a scenario come to. `left`: what was not decided, a line each."""
+    """The result of exploring every schedule of a scenario. `left` lists what is undecided."""
+
+    @property
+    def reasons(self) -> tuple[str, ...]:
+        """The failures, then everything that is inconclusive, one line each. Empty for a pass."""
+        return (*self.failures, *self.left)
 
     def plot(self, ax: Axes | None = None) -> Axes:
-        """Draw in what share of the schedules each write has each fate; the axes are returned.
-
-        It is counted and says nothing about how likely a fate is. Needs matplotlib.
-        """
+        """Draw the share of schedules in which each write has each fate. These are counts, not probabilities."""
         from failsim.report.figures import outcome_shares  # noqa: PLC0415 - matplotlib, for those who draw
 
         return outcome_shares(_counted(self.to_json()), ax, unit="schedule", title=self.scenario.title)
 
     def __repr__(self) -> str:
-        every = "" if self.complete else ", not all"
-        return f"<check of {_name(self.scenario)}: {_many(self.schedules, 'schedule')}{every}; {_fates(self.writes)}>"
+        count = _many(self.schedules, "schedule")
+        return _summary(self, f"check of {_name(self.scenario)}", count, _fates(self.writes))
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import check as shown  # noqa: PLC0415 - for notebooks
@@ -69,19 +78,21 @@ class Check(check.Check, frozen=True, kw_only=True):
 
 
 class Sweep(sweep.Sweep, frozen=True, kw_only=True):
-    """What N seeds came to. `failures`: each expectation that did not hold in every run."""
+    """The result of running a scenario with many seeds."""
+
+    @property
+    def reasons(self) -> tuple[str, ...]:
+        """The failures, then everything that is inconclusive, one line each. Empty for a pass."""
+        return (*self.failures, *self.left)
 
     def plot(self, ax: Axes | None = None) -> Axes:
-        """Draw in what share of the runs each write had each fate, with 95 % intervals; the axes are returned.
-
-        Needs matplotlib.
-        """
+        """Draw the share of runs in which each write had each fate, with 95 % confidence intervals."""
         from failsim.report.figures import outcome_shares  # noqa: PLC0415 - matplotlib, for those who draw
 
         return outcome_shares(self.to_json()["writes"], ax, title=self.scenario.title)
 
     def __repr__(self) -> str:
-        return f"<sweep of {_name(self.scenario)}: {_many(self.seeds, 'run')}; {_fates(self.writes)}>"
+        return _summary(self, f"sweep of {_name(self.scenario)}", _many(self.seeds, "run"), _fates(self.writes))
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import sweep as shown  # noqa: PLC0415 - for notebooks
@@ -90,13 +101,18 @@ class Sweep(sweep.Sweep, frozen=True, kw_only=True):
 
 
 class LossMap(lossmap.LossMap, frozen=True, kw_only=True):
-    """The parts of the plane of one or two windows. `left`: what was not decided, a line each."""
+    """The regions of one or two time ranges in which writes have each fate. `left` lists what is undecided."""
+
+    @property
+    def reasons(self) -> tuple[str, ...]:
+        """The failures, then everything that is inconclusive, one line each. Empty for a pass."""
+        return (*self.failures, *self.left)
 
     def plot(self, ax: Axes | None = None, *, write: str | None = None) -> Axes:
-        """Draw where which fate is met, in seconds; the axes are returned. Needs matplotlib.
+        """Draw the region of each fate, in seconds. With one time range, each fate has its own row.
 
-        `write`: the label of the writes that are shown, needed where there are several. With one window each fate has
-        a row of its own. Where fates overlap, something else than the windows decides.
+        `write` is the label to show, and is required if there are several. Where fates overlap, the outcome also
+        depends on something other than these times.
         """
         from failsim.report.figures import Region, loss_map  # noqa: PLC0415 - matplotlib, for those who draw
         from failsim.report.regions import corners  # noqa: PLC0415
@@ -111,9 +127,8 @@ class LossMap(lossmap.LossMap, frozen=True, kw_only=True):
         return loss_map(regions, ax, **dict(zip(("x", "y"), names, strict=False)), title=self.scenario.title)
 
     def __repr__(self) -> str:
-        fates = dict.fromkeys(f"{label} {fate}" for part in self.parts for label, fate in part.fates)
-        windows = " and ".join(name for name, _ in self.windows)
-        return f"<loss map of {_name(self.scenario)}, {windows}: {', '.join(fates)}>"
+        fates = (f"{label} {fate}" for part in self.parts for label, fate in part.fates)
+        return _summary(self, f"loss map of {_name(self.scenario)}", _first_few(fates))
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import loss_map as shown  # noqa: PLC0415 - for notebooks
@@ -123,17 +138,17 @@ class LossMap(lossmap.LossMap, frozen=True, kw_only=True):
     def _shown(self, write: str | None) -> str:
         labels = list(dict.fromkeys(label for part in self.parts for label, _ in part.fates))
         if not labels:
-            raise ValueError("the map shows no labelled write; give a step a label with 'as:'")
+            raise ValueError("the map has no labeled write; add a label to a step with 'as:'")
         if write is None and len(labels) == 1:
             return labels[0]
         if write not in labels:
             known = " or ".join(f"write={label!r}" for label in labels)
             many = "several writes" if write is None else f"no write {write!r}"
-            raise ValueError(f"the map shows {many}; name {known}")
+            raise ValueError(f"the map has {many}; pass {known}")
         return write
 
     def _named(self) -> dict[str, Any]:
-        """The document of `failsim check --map`, its windows as people call them, where that tells them apart."""
+        """Return the JSON of `failsim check --map`, with readable names for the ranges if those are unique."""
         labels = enumerate((step.label for step in self.scenario.steps), 1)
         called = {f"step/{number}/1": label or f"step {number}" for number, label in labels}
         for number, act in enumerate((may.act for may in self.scenario.may), 1):
@@ -149,7 +164,7 @@ class LossMap(lossmap.LossMap, frozen=True, kw_only=True):
 
 
 def _counted(document: dict[str, Any]) -> dict[str, Any]:
-    """The writes of a check as figures read them: how many schedules, and what share of all that is."""
+    """Convert a check's writes to the counts and shares that the figure needs."""
     total = document["schedules"]
     return {
         label: {
@@ -171,4 +186,17 @@ def _many(count: int, what: str) -> str:
 
 
 def _fates(writes: Mapping[str, check.CheckedWrites] | Mapping[str, sweep.SweptWrites]) -> str:
-    return ", ".join(f"{label} {' or '.join(each.fates) or 'makes no write'}" for label, each in writes.items())
+    return _first_few(f"{label} {' or '.join(each.fates) or 'makes no write'}" for label, each in writes.items())
+
+
+def _first_few(items: Iterable[str], limit: int = 3) -> str:
+    distinct = list(dict.fromkeys(items))
+    return ", ".join(distinct[:limit]) + (f" and {len(distinct) - limit:,} more" if len(distinct) > limit else "")
+
+
+def _summary(result: Run | Check | Sweep | LossMap, subject: str, *details: str) -> str:
+    """Build a one-line repr. An inconclusive result shows its first reason instead of the details."""
+    if result.passed is None:
+        details = (_first_few((shorten(each, 120, placeholder="...") for each in result.reasons), 1),)
+    word = {True: "PASS", False: "FAIL", None: "INCONCLUSIVE"}[result.passed]
+    return f"<{subject}: {'; '.join(filter(None, (word, *details)))}>"

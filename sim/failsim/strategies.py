@@ -1,14 +1,13 @@
-r"""Hypothesis strategies: runs and schedules of a scenario, and scenarios.
+"""Hypothesis strategies for runs, schedules and scenarios.
 
     from hypothesis import given
     import failsim
 
-    @given(failsim.strategies.runs(failsim.load("my.yaml")))
+    @given(failsim.strategies.runs("my.yaml"))
     def test_the_edit_survives(run):
         assert run.writes["edit"].fate is failsim.Fate.KEPT
 
-What fails shrinks over everything that was chosen, towards the run that takes the quiet option everywhere, and is shown
-with the replay token that repeats it. Every choice is drawn under its own name, when a run asks for it.
+A failing example shrinks towards the run that takes the default for every choice, and is printed with its replay token.
 """
 
 from __future__ import annotations
@@ -19,9 +18,11 @@ from typing import Any
 try:
     from hypothesis import strategies as st
 except ImportError:  # pragma: no cover - the tests have it
-    raise ImportError("failsim.strategies needs Hypothesis; python -m pip install hypothesis") from None
+    raise ImportError(
+        "failsim.strategies needs Hypothesis; install it with: python -m pip install hypothesis"
+    ) from None
 
-from failsim.api import loads, run
+from failsim.api import ScenarioOrPath, as_scenario, loads, run
 from failsim.explore.replay import tell, token
 from failsim.results import Run
 from failsim.scenario.model import Scenario
@@ -34,7 +35,7 @@ PARTS = 256
 
 
 class Schedule(Mapping[str, int]):
-    """The choices of a run that are not the first option; `failsim.run(scenario, choices=schedule)` takes them."""
+    """The choices of a run that differ from their defaults. Pass it as `failsim.run(scenario, choices=schedule)`."""
 
     def __init__(self, choices: Mapping[str, int], replay: str) -> None:
         self._choices = dict(choices)
@@ -53,10 +54,13 @@ class Schedule(Mapping[str, int]):
         return f"<{self._choices}: failsim replay {self.replay}>"
 
 
-@st.composite
-def schedules(draw: st.DrawFn, scenario: Scenario) -> Schedule:
-    """Schedules of a scenario; the smallest takes the quiet option everywhere."""
+def schedules(scenario: ScenarioOrPath) -> st.SearchStrategy[Schedule]:
+    """Generate schedules of a scenario. They shrink towards the default for every choice."""
+    return _schedules(as_scenario(scenario))
 
+
+@st.composite
+def _schedules(draw: st.DrawFn, scenario: Scenario) -> Schedule:
     def drawn(_: str, low: int, high: int) -> int:
         part, rest = divmod(high - low, PARTS)
         if not part:
@@ -69,19 +73,23 @@ def schedules(draw: st.DrawFn, scenario: Scenario) -> Schedule:
     return Schedule(told.taken, token(scenario, told))
 
 
-@st.composite
-def runs(draw: st.DrawFn, scenario: Scenario) -> Run:
-    """Runs of a scenario, judged."""
-    return run(scenario, choices=draw(schedules(scenario)))
+def runs(scenario: ScenarioOrPath) -> st.SearchStrategy[Run]:
+    """Generate runs of a scenario. A failing test prints the command that repeats its run."""
+    loaded = as_scenario(scenario)
+
+    def run_schedule(schedule: Schedule) -> Run:
+        return run(loaded, choices=schedule)
+
+    return _schedules(loaded).map(run_schedule)  # Hypothesis prints the schedule, which has the token
 
 
 def scenarios(*, steps: int = 8) -> st.SearchStrategy[Scenario]:
-    """Small scenarios of all that may happen to a few services on two or three nodes, at most so many steps long."""
+    """Generate small scenarios: one or two services on two or three nodes, with at most `steps` steps."""
     return documents(steps=steps).map(lambda document: loads(write(document)))
 
 
 def documents(*, steps: int = 8) -> st.SearchStrategy[dict[str, Any]]:
-    """The same as the data of their YAML."""
+    """Generate the same scenarios as YAML data."""
     return _documents(steps)
 
 
@@ -113,7 +121,7 @@ def _documents(draw: st.DrawFn, most: int) -> dict[str, Any]:
     if steps and isinstance(steps[0].get("at"), str):
         steps[0]["at"] = steps[0]["at"].removeprefix("+")
     return {
-        "scenario": "A day that was drawn",
+        "scenario": "A generated scenario",
         "cluster": {"nodes": nodes, "groups": groups},
         "registry": {"all": registry},
         "steps": steps,

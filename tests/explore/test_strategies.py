@@ -91,4 +91,4 @@ def test_without_hypothesis_the_rest_of_failsim_works_and_the_door_says_what_is_
         "try:\n    failsim.strategies\nexcept ImportError as error:\n    print(error)\n"
     )
     out = subprocess.run([sys.executable, "-c", script], cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    assert out == "failsim.strategies needs Hypothesis; python -m pip install hypothesis\n"
+    assert out == "failsim.strategies needs Hypothesis; install it with: python -m pip install hypothesis\n"

@@ -80,7 +80,7 @@ def test_a_name_of_nothing_is_an_error(project: Project, named: str) -> None:
     result = project.run()
     assert result.ret == pytest.ExitCode.USAGE_ERROR
     (said,) = [line for line in result.errlines if line.startswith("ERROR")]
-    assert f"there is no file '{named}'" in said
+    assert f"matches '{named}'" in said
 
 
 def test_a_scenario_that_expects_nothing_warns(project: Project) -> None:
@@ -89,7 +89,7 @@ def test_a_scenario_that_expects_nothing_warns(project: Project) -> None:
     project.write("scenarios/one.yaml", EDIT.split("expect:", maxsplit=1)[0])
     result = project.alone("scenarios")
     result.assert_outcomes(passed=1, warnings=1)
-    result.stdout.fnmatch_lines(["*scenarios/one.yaml expects nothing: 'expect:' in it, or --failsim-update*"])
+    result.stdout.fnmatch_lines(["*scenarios/one.yaml has no expectations; add 'expect:', *--failsim-update*"])
     project.alone("scenarios", "--failsim-update")
     project.alone("scenarios").assert_outcomes(passed=1)
 
@@ -195,13 +195,13 @@ def test_golden_verdicts_are_written_and_then_guarded(project: Project, workers:
     written.stdout.fnmatch_lines(["reports/verdicts/scenarios/one.txt", "3 written; review them as a diff"])
     assert sorted(path.name for path in golden.parent.iterdir()) == ["one.txt", "three.txt", "two.txt"]
     again = project.run("scenarios", "--failsim-update", *workers)
-    again.stdout.fnmatch_lines(["all were as they are"])
+    again.stdout.fnmatch_lines(["all are up to date"])
     golden.write_bytes(golden.read_bytes().replace(b"edit: lost (offline-edit)", b"edit: kept"))
     changed = project.run("scenarios", *workers)
     changed.assert_outcomes(passed=2, failed=1)
     changed.stdout.fnmatch_lines(
         [
-            "the verdict is not that of reports/verdicts/scenarios/one.txt; *--failsim-update* takes it",
+            "the result differs from reports/verdicts/scenarios/one.txt; *--failsim-update*",
             "--- reports/verdicts/scenarios/one.txt",
             "+++ this run",
             "-edit: kept",
@@ -216,15 +216,15 @@ def test_a_new_scenario_wants_its_golden_verdict_beside_the_others(project: Proj
     project.write("scenarios/two.yaml")
     result = project.run("scenarios")
     result.assert_outcomes(passed=1, failed=1)
-    result.stdout.fnmatch_lines(["there is no golden verdict reports/verdicts/scenarios/two.txt; *"])
+    result.stdout.fnmatch_lines(["golden verdict reports/verdicts/scenarios/two.txt not found; *"])
 
 
 def test_a_failing_scenario_gets_no_golden_verdict(project: Project) -> None:
     project.write("scenarios/one.yaml", WRONGLY_EXPECTED)
     result = project.run("scenarios", "--failsim-update")
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["1 not written: a verdict that is not as expected is not made golden"])
-    result.stdout.no_fnmatch_line("all were as they are")
+    result.stdout.fnmatch_lines(["1 not written, because only passing scenarios are saved"])
+    result.stdout.no_fnmatch_line("all are up to date")
     assert not (project.folder / "reports").exists()
 
 
@@ -292,7 +292,7 @@ def test_every_schedule_is_explored_where_that_is_asked_for(project):
     project.write("open.yaml", OPEN)
     once = project.run("open.yaml")
     once.assert_outcomes(passed=1)
-    once.stdout.fnmatch_lines(["failsim: 1 of the scenarios leave times or faults open, and one schedule*"])
+    once.stdout.fnmatch_lines(["failsim: scenarios that ran with only one of their possible timings: 1;*"])
     every = project.run("open.yaml", "--failsim-check", "-m", "failsim_open")
     every.assert_outcomes(failed=1)
-    every.stdout.fnmatch_lines(["*expected kept, found *", "This schedule again: failsim replay fs1-*"])
+    every.stdout.fnmatch_lines(["*expected kept, found *", "To repeat this run: failsim replay fs1-*"])

@@ -153,7 +153,7 @@ def test_in_a_terminal_a_result_is_a_line() -> None:
     for result in (*results(RACE), *more):
         assert len(repr(result)) < 250
         assert "\n" not in repr(result)
-    assert repr(checked) == f"<check of {RACE.file!r}: {checked.schedules} schedules; edit kept or rejected or lost>"
+    assert repr(checked).endswith(f"; {checked.schedules} schedules; edit kept or rejected or lost>")
     assert [repr(run.writes), repr(run.writes["edit"])] == ["<writes: edit>", "<edit: kept>"]
     assert repr(failsim.replay(checked.writes["edit"].fates["lost"].replay).writes["edit"]) == "<edit: lost (unsaved)>"
 

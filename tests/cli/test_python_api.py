@@ -1,0 +1,63 @@
+"""The Python API as a new user meets it: paths, `dir`, `help`, star imports, and short results."""
+
+import os
+import pydoc
+import subprocess
+import sys
+
+import failsim
+import pytest
+
+from tests.library import ROOT
+
+OFFLINE = ROOT / "scenarios" / "offline-edit.yaml"
+EDIT = r"reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f"
+
+
+@pytest.mark.parametrize("path", [OFFLINE, str(OFFLINE)])
+def test_functions_take_a_path_in_place_of_a_scenario(path):
+    run = failsim.run(path)
+    assert run.history == failsim.run(failsim.load(path)).history == tuple(failsim.stream(path))
+    assert failsim.replay(run.replay, path).history == run.history
+    assert failsim.check(path).writes["edit"].always == "lost"
+    assert failsim.sweep(path, seeds=1, jobs=1).seeds == 1
+    assert list(failsim.blame(path)) == ["edit"]
+    assert any(name.endswith(".CPT") for name in failsim.images(path))
+    assert failsim.run(failsim.runbook("change.txt", path, text=EDIT)).passed
+    assert failsim.owner_conditions("change.txt", path, text=EDIT)
+
+
+def test_something_that_is_not_a_path_is_refused_in_one_line():
+    with pytest.raises(TypeError, match="expected a scenario or a path, not dict"):
+        failsim.run({"scenario": "x"})
+    with pytest.raises(ValueError, match=r"failsim\.loads"):
+        failsim.run(OFFLINE.read_text("utf-8"))
+    with pytest.raises(failsim.ScenarioError, match=r"missing\.yaml"):
+        failsim.run("missing.yaml")
+
+
+def test_dir_and_help_list_the_api():
+    assert set(failsim.__all__) <= set(dir(failsim))
+    assert "runbook(file" in pydoc.plain(pydoc.render_doc(failsim))
+
+
+def test_a_star_import_works_without_hypothesis():
+    code = "import sys; sys.modules['hypothesis'] = None; from failsim import *; print(run.__name__)"
+    variables = {**os.environ, "PYTHONPATH": str(ROOT / "sim")}
+    done = subprocess.run([sys.executable, "-c", code], env=variables, capture_output=True, text=True, check=False)
+    assert (done.stdout, done.stderr) == ("run\n", "")
+
+
+def test_an_inconclusive_result_carries_its_reasons():
+    scenario = failsim.runbook("change.ps1", OFFLINE, text=f"{EDIT}\nInstall-Widget -Force\n")
+    for result in (failsim.run(scenario), failsim.check(scenario), failsim.sweep(scenario, seeds=1, jobs=1)):
+        assert result.passed is None
+        assert "Install-Widget" in result.reasons[0]
+        assert "INCONCLUSIVE" in repr(result)
+        assert "Install-Widget" in repr(result)
+
+
+def test_a_repr_stays_short_with_many_writes():
+    run = failsim.run(failsim.runbook("change.txt", OFFLINE, text="\n".join([EDIT] * 30)))
+    assert run.reasons == ()
+    assert repr(run).endswith(": PASS; line 1 kept, line 2 kept, line 3 kept and 27 more>")
