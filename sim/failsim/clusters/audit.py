@@ -37,7 +37,7 @@ SERVICES = KeyPath.parse(r"SYSTEM\ControlSet001\Services")
 
 
 class Kind(StrEnum):
-    """What a finding is; the first of them that fits."""
+    """The kind of an audit finding. If several kinds apply, the first one is used."""
 
     EDITED = "edited"
     DIFFERS = "differs"
@@ -47,8 +47,15 @@ class Kind(StrEnum):
     UNSETTLED = "unsettled"
 
 
+FAILING = (Kind.EDITED, Kind.MISSING)
+"""The kinds of finding that fail an audit."""
+
+
 class Finding(msgspec.Struct, frozen=True, kw_only=True):
-    """One of them: `value` None is the key itself, `here` the data on `node`, `truth` what belongs there.
+    """One finding of an audit.
+
+    `value`: the name of the registry value, or None if the finding is about the key itself.
+    `here`: the data on `node`. `truth`: the data on the node that it is compared with, normally the owner node.
 
     `shell`: the shell that the commands of `advice` are written for; None if there are none.
     """
@@ -80,9 +87,10 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Coverage(msgspec.Struct, frozen=True):
-    """A key that was collected: whether a checkpoint holds it, and where it is not the same.
+    """A collected key, whether a checkpoint covers it (`held`), and the nodes on which it differs.
 
-    `values` are those outside of checkpoints, where none holds the key itself; `differs`: the nodes with a finding.
+    `values`: the number of values under the key. If the key is not checkpointed, checkpointed subkeys are not counted.
+    `differs`: the nodes with a finding. `unknown`: the nodes on which the key was not collected.
     """
 
     resource: str | None
@@ -104,7 +112,7 @@ class Coverage(msgspec.Struct, frozen=True):
 
 
 class Audit(msgspec.Struct, frozen=True):
-    """All findings on a cluster, which keys checkpoints hold, and what could not be looked at.
+    """The result of an audit: the findings, the keys that checkpoints cover, and anything that could not be checked.
 
     `inconclusive`: the gaps that could hide an edit: nodes or checkpointed keys that were not read, and exports of one
     node that disagree.
@@ -119,15 +127,28 @@ class Audit(msgspec.Struct, frozen=True):
 
     @property
     def passed(self) -> bool:
-        """Whether the next failover is known to undo no edit, and every checkpoint has its key."""
+        """True if there is no `edited` or `missing` finding and `inconclusive` is empty.
+
+        Findings of other kinds leave this true, but make `exit_code` 3.
+        """
         return self.exit_code != 1 and not self.inconclusive
 
     @property
     def exit_code(self) -> int:
-        """1: an edit will be undone, or a checkpoint has no key. 3: inconclusive, or other findings only. Else 0."""
-        if any(finding.kind in (Kind.EDITED, Kind.MISSING) for finding in self.findings):
+        """0 (pass), 1 (an `edited` or `missing` finding), or 3 (other findings only, or incomplete data)."""
+        if any(finding.kind in FAILING for finding in self.findings):
             return 1
         return 3 if self.findings or self.inconclusive else 0
+
+    @property
+    def reasons(self) -> tuple[str, ...]:
+        """Why the result is not PASS: one line for each finding and each gap in the data. Empty for PASS."""
+        return (*(finding.why for finding in self.findings), *self.inconclusive)
+
+    def __repr__(self) -> str:
+        verdict, count = {0: "PASS", 1: "FAIL", 3: "INCONCLUSIVE"}[self.exit_code], len(self.findings)
+        of = f" of {self.cluster!r}" if self.cluster else ""
+        return f"<audit{of}: {verdict}; {count} finding{'s' * (count != 1)}>"
 
     def to_json(self) -> dict[str, Any]:
         return {
@@ -142,7 +163,10 @@ class Audit(msgspec.Struct, frozen=True):
 
 
 def audit(path: str | Path) -> Audit:
-    """What the next failover would undo in a cluster, collected in a folder or a `.zip` of it. Raises ClusterError."""
+    """Find the registry changes that the next failover would revert in a collected cluster.
+
+    `path` is the collector's output folder, or a `.zip` of it. Raises ClusterError if it cannot be read.
+    """
     return audited(read_cluster(path))
 
 
@@ -152,8 +176,8 @@ def audited(cluster: Cluster) -> Audit:
         first = next((as_typed(key) for each in cluster.resources for key in each.checkpoints), r"HKLM\SOFTWARE\...")
         example = _export(_tool(cluster), first, f"{cluster.nodes[0].name}-1.reg") or "reg export"
         raise ClusterError(
-            f"{cluster.name or 'the cluster'}: no node's registry was brought, so there is nothing to compare; export "
-            f"the checkpointed keys on each node ('{example}' is the first), or {BRING}"
+            f"{cluster.name or 'the cluster'}: no registry data found for any node; export "
+            f"the checkpointed keys on each node (for example, '{example}'), or {BRING}"
         )
     found: list[Finding] = []
     for resource in cluster.resources:
@@ -230,7 +254,7 @@ def _gaps(cluster: Cluster, coverage: tuple[Coverage, ...]) -> Iterator[str]:
     nothing = [node for node, local in cluster.registry.items() if not (local.tops or local.absent)]
     for node in nothing:
         if not any(same(each[: len(node)], node) for each in cluster.missed):
-            yield f"{node}: nothing was collected of its registry"
+            yield f"{node}: no registry data was collected"
     for each in coverage:
         nodes = [node for node in each.unknown if node not in nothing]
         if each.held and nodes:
@@ -244,7 +268,7 @@ def _checkpointed(cluster: Cluster, resource: Resource, key: KeyPath) -> Iterato
         told = (
             f"{resource.name} is {resource.state.lower()}"
             if resource.state
-            else f"Nobody told where {resource.name} runs"
+            else f"The state of {resource.name} is unknown"
         )
         tool = _tool(cluster)
         backup = _export(tool, as_typed(key), "before.reg")
@@ -256,8 +280,8 @@ def _checkpointed(cluster: Cluster, resource: Resource, key: KeyPath) -> Iterato
             resource=resource.name,
             key=key,
             node=host or None,
-            why=f"{told}, and its checkpoint was not collected: what stands below {as_typed(key)} is replaced when it "
-            "comes online, unless the checkpoint holds it."
+            why=f"{told}, so its saved checkpoint cannot be verified. When the resource comes online, the checkpoint "
+            f"overwrites {as_typed(key)}, and any unsaved changes are lost."
             + (" Find out why it failed before you start it." if failed else ""),
             advice=start if known else ("Get-ClusterResource | ConvertTo-Json | Out-File resources.json",),
             shell=None if known else TargetShell.POWERSHELL,
@@ -272,7 +296,10 @@ def _checkpointed(cluster: Cluster, resource: Resource, key: KeyPath) -> Iterato
             resource=resource.name,
             key=key,
             node=host,
-            why=f"{resource.name} is online on {host}, which has no {as_typed(key)}: its checkpoint saves nothing.",
+            why=(
+                f"{resource.name} has a checkpoint for {as_typed(key)}, but that key does not exist on the owner "
+                f"node, {host}. The checkpoint saves nothing."
+            ),
             advice=(_tool(cluster).remove(resource.name, key),),
         )
         return
@@ -297,15 +324,19 @@ def _elsewhere(
         restored = written is not None and any(begin <= written <= end for begin, end in attempts)
         edited = written is not None and written > (left or since or written) and not restored
         what = _named(place, name)
-        why = f"{what} is different on {node}: an edit, or what it had when {resource.name} last ran there"
+        why = (
+            f"{what} is different on {node}. This is either an edit or an old copy from when {resource.name} last "
+            "ran there"
+        )
         if edited:
             assert written is not None, "an edit has a time"
             theirs, when = cluster.registry[owner].written_at(place), _moment(written)
-            why = f"{what} was changed on {node} after {resource.name} had left it (key written {when})"
+            why = f"{what} was changed on {node} while {resource.name} was not running there (key last written {when})"
             if theirs is None or theirs > (left or since or theirs):  # a key has a time, its values have none
                 why = (
-                    f"{what} is different on {node}. Its key was written there after {resource.name} had left it "
-                    f"({when}), but perhaps on {owner} too: look which of the two is meant"
+                    f"{what} is different on {node}. The key was last written while {resource.name} was not running "
+                    "there "
+                    f"({when}), but it may also have been changed on {owner}. Check which value is correct"
                 )
         yield Finding(
             kind=Kind.EDITED if edited else Kind.DIFFERS,
@@ -315,7 +346,10 @@ def _elsewhere(
             node=node,
             here=here,
             truth=right,
-            why=f"{why}. When {resource.name} comes online there, it gets what {owner} has.",
+            why=(
+                f"{why}. When {resource.name} comes online on {node}, the cluster overwrites it with the copy from "
+                f"{owner}."
+            ),
             advice=_typed(_tool(cluster), owner, place, name, here),
         )
 
@@ -372,8 +406,8 @@ def _shared(cluster: Cluster) -> Iterator[Finding]:
                     kind=Kind.SHARED,
                     resource=one.name,
                     key=below,
-                    why=f"{one.name} and {two.name}, of different groups, both have a checkpoint that holds "
-                    f"{as_typed(below)}: where one comes online, it undoes what the other saved since.",
+                    why=f"{one.name} and {two.name} are in different roles, but both have a checkpoint that covers "
+                    f"{as_typed(below)}. When one comes online, it can revert changes that the other saved.",
                     advice=(_tool(cluster).remove(two.name, below),),
                 )
 
@@ -425,8 +459,8 @@ def _own_way(
             node=node,
             here=here,
             truth=right,
-            why=f"{_named(place, name)} differs between {host} and {node}, and no checkpoint holds it: after a "
-            "failover the service runs with the other node's setting.",
+            why=f"{_named(place, name)} differs between {host} and {node}, and no checkpoint covers it. After a "
+            "failover, the service uses the other node's setting.",
             advice=_typed(tool, node, place, name, right),
         )
 

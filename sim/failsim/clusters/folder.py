@@ -24,7 +24,7 @@ EXPANSION, EXPANDS_FREELY = 200, 32 << 20
 
 _ENCRYPTED = 1
 
-BRING = "bring the folder that the script of 'failsim collector' writes on a node of the cluster"
+BRING = "run the script from 'failsim collector' on a cluster node and use its output folder"
 
 Files = dict[str, Callable[[], bytes]]
 """How each file is read, by its path: below the folder in which `cluster.json` lies, if there is one."""
@@ -38,7 +38,7 @@ def is_collected(path: Path) -> bool:
 def files_of(path: Path) -> Files:
     """The files that were brought. Raises ClusterError where there is none."""
     if not path.exists():
-        raise ClusterError(f"{path}: no such file or folder; {BRING}")
+        raise ClusterError(f"{path}: file or folder not found; {BRING}")
     protect(path)
     if path.name.lower() == ABOUT:
         path = path.parent
@@ -53,9 +53,9 @@ def files_of(path: Path) -> Files:
         raise ClusterError(f"{path}: cannot be read ({error.strerror}); {BRING}") from None
     homes = sorted((name.count("/"), name) for name in found if name.lower().rpartition("/")[2] == ABOUT)
     if not found:
-        raise ClusterError(f"{path}: is empty; {BRING}")
+        raise ClusterError(f"{path}: no files found; {BRING}")
     if not homes and len(found) > AT_MOST:
-        raise ClusterError(f"{path}: holds {len(found):,} files, none of them {ABOUT}; {BRING}")
+        raise ClusterError(f"{path}: too many files to search ({len(found):,}) and no {ABOUT}; {BRING}")
     if not homes:
         return {name: found[name] for name in sorted(found)}
     home = homes[0][1][: -len(ABOUT)]
@@ -77,15 +77,15 @@ def _in_folder(folder: Path) -> Files:
 
 
 def _leaves_folder() -> bytes:
-    raise ValueError("is a link that leads out of the folder, and is not followed; copy its target into the folder")
+    raise ValueError("links that point outside the folder are skipped; copy the target into the folder")
 
 
 def _reader(file: Path) -> Callable[[], bytes]:
     def read() -> bytes:
         if file.is_char_device():
-            raise ValueError("is a device")
+            raise ValueError("expected a file, found a device")
         if file.stat().st_size > LARGEST:
-            raise ValueError(f"is larger than {LARGEST >> 30} GiB")
+            raise ValueError(f"the file is larger than {LARGEST >> 30} GiB")
         return file.read_bytes()
 
     return read
@@ -109,7 +109,7 @@ def _in_zip(path: Path) -> Files:
     if size > max(EXPANDS_FREELY, EXPANSION * path.stat().st_size):
         raise ClusterError(
             f"{path}: expands to {size >> 20:,} MiB, more than the limit of {EXPANSION} times its size; "
-            "if you trust it, extract it and name the folder"
+            "if you trust it, extract it and use the folder"
         )
     entries: dict[str, zipfile.ZipInfo] = {}
     for info in archive.infolist():
@@ -118,25 +118,29 @@ def _in_zip(path: Path) -> Files:
         if name.endswith("/") or not parts or parts[0] == "__MACOSX":
             continue
         if ".." in parts:
-            raise ClusterError(f"{path}: the entry '{name}' leads out of the archive; zip the collected folder again")
+            raise ClusterError(f"{path}: the entry '{name}' points outside the archive; zip the collected folder again")
         if entries.setdefault("/".join(parts), info).CRC != info.CRC:
-            raise ClusterError(f"{path}: has two different entries named '{name}'; zip the collected folder again")
+            raise ClusterError(
+                f"{path}: the archive has two different entries named '{name}'; zip the collected folder again"
+            )
     return {name: _extractor(path, archive, info) for name, info in entries.items()}
 
 
 def _extractor(path: Path, archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> Callable[[], bytes]:
     def read() -> bytes:
         if stat.S_ISLNK(info.external_attr >> 16):
-            raise ValueError("is a link, and is not followed; put its target into the archive")
+            raise ValueError("links in an archive are skipped; add the target to the archive")
         if info.file_size > LARGEST:
-            raise ValueError(f"is larger than {LARGEST >> 30} GiB")
+            raise ValueError(f"the file is larger than {LARGEST >> 30} GiB")
         if info.flag_bits & _ENCRYPTED:
-            raise ClusterError(f"{path}: the archive is protected by a password; extract it and name the folder")
+            raise ClusterError(f"{path}: the archive is protected by a password; extract it and use the folder")
         try:
             with archive.open(info) as entry:
                 return entry.read(info.file_size + 1)  # without a size, a wrong header would lift the limits
         except NotImplementedError:
-            raise ClusterError(f"{path}: its compression is not supported; extract it and name the folder") from None
+            raise ClusterError(
+                f"{path}: the compression method is not supported; extract it and use the folder"
+            ) from None
         except Exception as error:  # each decompressor has errors of its own
             raise _damaged(path, f"{info.filename}: {error}") from None
 
@@ -144,4 +148,6 @@ def _extractor(path: Path, archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> C
 
 
 def _damaged(path: Path, why: str) -> ClusterError:
-    return ClusterError(f"{path}: the archive is damaged or truncated ({why}); copy it again, or bring the folder")
+    return ClusterError(
+        f"{path}: the archive is damaged or truncated ({why}); copy it again, or use the original folder"
+    )

@@ -82,7 +82,9 @@ class Told:
             "resources": list(self.resources.values()),
             "quorum": self.quorum,
             "missed": [
-                f"'{each}' is cut off: '| ConvertTo-Json' prints it whole" for each in self.cut if "\\" not in each
+                f"the name '{each}' is truncated; export the list again with ConvertTo-Json"
+                for each in self.cut
+                if "\\" not in each
             ],
         }
 
@@ -93,7 +95,7 @@ class Told:
             return
         taken = [self._take(row) for row in rows_of(data)]
         if not any(taken):
-            raise ValueError("tells nothing of nodes, groups, resources or checkpoints")
+            raise ValueError("no nodes, groups, resources or checkpoints found in the file")
 
     def take_database(self, tree: KeyTree) -> None:
         """The tree of `HKLM\\Cluster`."""
@@ -301,7 +303,7 @@ def gathered(path: str, files: Files, unread: list[Unread]) -> tuple[dict[str, A
         except UNREADABLE as error:
             others.append(Unread(name, reason(error)))
     if len(files) == 1 and others:
-        raise ClusterError(f"{path}: is no collected cluster ({others[0].why}); {BRING}")
+        raise ClusterError(f"{path}: not a collected cluster ({others[0].why}); {BRING}")
     document = told.document()
     told_of = {
         "registry keys": bool(registries),
@@ -314,30 +316,32 @@ def gathered(path: str, files: Files, unread: list[Unread]) -> tuple[dict[str, A
     if lacking := [what for what in NEEDED if not told_of[what]]:
         there = _and([what for what in told_of if told_of[what]])
         commands = _and([f"'{NEEDED[what]} | ConvertTo-Json'" for what in lacking])
-        tells = f"tells of {there}, not of {_and(lacking)}" if there else "tells nothing of a cluster"
-        more = f"bring what {commands} print{'s' if len(lacking) == 1 else ''} with it, or " if there else "bring "
+        tells = f"found {there}, but no list of {' or '.join(lacking)}" if there else "no cluster data found"
+        more = f"add the output of {commands}, or " if there else ""
         if meant := [each for each in others if any(what[:-1] in each.file.lower() for what in lacking)]:
             tells += f" ({meant[0].file}: {meant[0].why})"
-        raise ClusterError(f"{path}: {tells}; {more}{BRING.removeprefix('bring ')}")
+        raise ClusterError(f"{path}: {tells}; {more}{BRING}")
     if cut := told.cut_checkpoint():
         raise ClusterError(
-            f"{path}: the checkpointed key '{cut}' is cut off; bring what 'Get-ClusterCheckpoint | ConvertTo-Json' "
-            "prints"
+            f"{path}: the checkpointed key '{cut}' is truncated; "
+            "use the output of 'Get-ClusterCheckpoint | ConvertTo-Json'"
         )
-    unread += others if len(others) <= FEW else [Unread(f"{len(others)} files", "tell nothing of the cluster")]
+    unread += others if len(others) <= FEW else [Unread(f"{len(others)} files", "no cluster data found")]
     return document, registries
 
 
 def _take(told: Told, name: str, read: Callable[[], bytes]) -> Callable[[], bytes] | None:
     """Take what a file tells of the cluster; its reader, if it holds a node's registry."""
     if PurePosixPath(name).suffix.lower() == ".cab":
-        raise ValueError(f"is a cabinet: 'expand -F:* {PurePosixPath(name).name} FOLDER' unpacks it")
+        raise ValueError(
+            f".cab files are not supported; extract it with 'expand -F:* {PurePosixPath(name).name} FOLDER'"
+        )
     if PurePosixPath(name).suffix.lower() in FOREIGN:
-        raise ValueError("is no registry, and not what a cmdlet prints")
+        raise ValueError("not a registry file or cmdlet output")
     data = read()
     hive = data[:4] == SIGNATURE
     if data[:200].replace(b"\0", b"").strip(b"\xff\xfe\xef\xbb\xbf\r\n ").startswith(b"HKEY_"):
-        raise ValueError("is what 'reg query' prints, which can leave things out; 'reg export KEY FILE' has them all")
+        raise ValueError("'reg query' output can be incomplete; use 'reg export KEY FILE' instead")
     if not hive and not _HEADER.match(data[:80].replace(b"\0", b"")):
         told.take_printed(data, name)
         return None
@@ -348,7 +352,7 @@ def _take(told: Told, name: str, read: Callable[[], bytes]) -> Callable[[], byte
     except RegTextError as error:
         raise ValueError(f"line {error.line}: {error.message}") from None
     except HiveError as error:
-        raise ValueError(f"{error}; 'reg save' writes one that is whole") from None
+        raise ValueError(f"{error}; save the hive again with 'reg save'") from None
     places = [tree] if hive else [found for key in DATABASES if (found := tree.at(key)) is not None]
     found = next((each for each in places if is_database(each)), None)
     if found is None:
@@ -370,7 +374,8 @@ def whose(file: str, nodes: list[str]) -> tuple[str, str]:
             if same(folder, node) or same(folder, f"Node_{node}"):
                 return node, stem
     raise ValueError(
-        f"does not say whose registry it is; call it {nodes[0]}-{name}, or put it into a folder {nodes[0]}"
+        "cannot determine which node this file is from; "
+        f"add the node name, as in {nodes[0]}-{name} or {nodes[0]}/{name}"
     )
 
 

@@ -82,19 +82,19 @@ def imported(cluster: Cluster, folder: str) -> Imported:
     for state, names in (("Offline", [name for name in offline if name not in failed]), (FAILED, failed)):
         if names:
             notes.append(
-                f"{state} when time starts, as today: {', '.join(names)}. Their checkpoints are taken to hold what the "
-                "owner has."
+                f"These resources start in the {state} state because they were not online when collected: "
+                f"{', '.join(names)}. Their checkpoints are assumed to match the owner node's registry."
             )
     others = [f"{each.name} ({each.type})" for each in cluster.resources if each.type and each.type not in TYPES]
     if others:
-        notes.append(f"Behave as a Generic Service here: {', '.join(others)}.")
+        notes.append(f"These resources are simulated as a Generic Service: {', '.join(others)}.")
     down = [node.name for node in cluster.nodes if node.state not in ("", "Up")]
     if down:
-        notes.append(f"Not up today, and up here: {', '.join(down)}.")
+        notes.append(f"These nodes were not up when collected, but are simulated as up: {', '.join(down)}.")
     notes += [f"Not collected: {each}." for each in cluster.missed]
-    notes += [f"{each}. What they disagree on is unknown here." for each in cluster.conflicts()]
+    notes += [f"{each}. The conflicting values are treated as unknown." for each in cluster.conflicts()]
     document: dict[str, Any] = {
-        "scenario": f"{cluster.name or 'The cluster'} as it was collected",
+        "scenario": f"{cluster.name or 'The cluster'} (collected cluster)",
         "cluster": {
             **({"name": cluster.name} if cluster.name else {}),
             **_generation(cluster),
@@ -114,10 +114,15 @@ def _told(cluster: Cluster, notes: list[str]) -> Cluster:
     """The cluster with what nobody told of it: what has no state is online, where the first preferred owner is."""
     silent = [each.name for each in cluster.resources if not each.state]
     if silent:
-        notes.append(f"Nobody told the state of these, which are online here: {', '.join(silent)}.")
+        notes.append(
+            f"These resources are assumed to be online because their state was not collected: {', '.join(silent)}."
+        )
     homeless = [each.name for each in cluster.groups if not each.owner]
     if homeless:
-        notes.append(f"Nobody told who owns these, which are where they would rather be: {', '.join(homeless)}.")
+        notes.append(
+            "These roles start on their preferred owner (or the first node) because their owner node was not "
+            f"collected: {', '.join(homeless)}."
+        )
     first = cluster.nodes[0].name
     groups = [
         msgspec.structs.replace(each, owner=each.owner or next(iter(each.preferred_owners), first))
@@ -132,7 +137,7 @@ def _told(cluster: Cluster, notes: list[str]) -> Cluster:
     }
     if unknown:
         names = ", ".join(sorted(map(str, unknown)))
-        notes.append(f"Not collected where the resource runs, and without any value here: {names}.")
+        notes.append(f"These checkpointed keys start empty because they were not collected on the owner node: {names}.")
     return msgspec.structs.replace(cluster, groups=tuple(groups), resources=tuple(resources))
 
 
@@ -166,9 +171,11 @@ def _files(cluster: Cluster, folder: str, notes: list[str]) -> dict[str, bytes]:
             try:
                 files[f"{folder}/{node}.reg"] = write_reg(tree, KeyPath(()))
             except ValueError as error:
-                raise ClusterError(f"{node}: {error}; leave that key out of what is collected") from None
+                raise ClusterError(f"{node}: {error}; remove that key from the collected files") from None
     if unasked:
-        notes.append(f"Not everything was collected on {', '.join(unasked)}: such values are '{UNKNOWN}' there.")
+        notes.append(
+            f"Some keys were not collected on {', '.join(unasked)}. Their values are set to '{UNKNOWN}' there."
+        )
     return files
 
 
@@ -289,8 +296,9 @@ def _group(cluster: Cluster, group: Group, nodes: list[str], notes: list[str]) -
             found["resources"][name] = {"state": "Offline", "checkpoints": [str(key) for key in keys]}
             told = ", ".join(map(str, keys))
             notes.append(
-                f"{cluster.host(each)} has no {told}, of which {each.name} has a checkpoint: nothing there is saved. "
-                f"The offline resource '{name}' stands for it."
+                f"{each.name} has a checkpoint for {told}, but the key does not exist on {cluster.host(each)}, so "
+                "changes to it are not saved. "
+                f"The scenario represents this checkpoint as the offline resource '{name}'."
             )
     return found
 
@@ -321,7 +329,10 @@ def _resource(
     spared = [each.name for each in members if each.name in needs and each.state != ONLINE == resource.state]
     if needs := [each for each in needs if each not in spared]:
         found["depends_on"] = needs
-    notes += [f"{resource.name} is online without {each}: that dependency is left out." for each in spared]
+    notes += [
+        f"{resource.name} is online although its dependency {each} is not, so that dependency is omitted."
+        for each in spared
+    ]
     owners = [node for node in nodes if any(same(node, each) for each in resource.possible_owners)]
     if owners and len(owners) < len(nodes) and host in owners:
         found["possible_owners"] = owners

@@ -17,7 +17,7 @@ from failsim.registry.placeholders import MASKED
 
 
 class ClusterError(ValueError):
-    """What cannot be read as a cluster: one line that says what to bring instead, whatever names are in it."""
+    """A collected cluster cannot be read. The message is one line that describes the problem and how to fix it."""
 
     def __init__(self, told: str) -> None:
         super().__init__("".join(char if char.isprintable() else "?" for char in told))

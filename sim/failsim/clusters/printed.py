@@ -39,7 +39,7 @@ def rows_of(data: bytes) -> list[Row]:
         if start.startswith("<"):
             return _of_xml(text)
     except RecursionError:
-        raise ValueError("is nested too deeply") from None
+        raise ValueError("the data is nested too deeply") from None
     return _of_csv(text) or [*_of_tables(text.splitlines()), *_of_lists(text.splitlines())]
 
 
@@ -52,7 +52,7 @@ def _of_json(text: str) -> list[Row]:
     try:
         given = json.loads(text)
     except json.JSONDecodeError as error:
-        raise ValueError(f"line {error.lineno}: the JSON is damaged or cut off here") from None
+        raise ValueError(f"line {error.lineno}: the JSON is invalid or truncated") from None
     if isinstance(given, dict) and isinstance(given.get("value"), list):
         given = given["value"]  # how Windows PowerShell writes some lists
     return [each for each in (given if isinstance(given, list) else [given]) if isinstance(each, dict)]
@@ -71,7 +71,7 @@ def _of_csv(text: str) -> list[Row]:
             for row in csv.DictReader(io.StringIO(text, newline=""), delimiter=separator, restval="", restkey=None)
         ]
     except csv.Error as error:
-        raise ValueError(f"the CSV is damaged: {error}") from None
+        raise ValueError(f"the CSV is invalid: {error}") from None
 
 
 def _of_tables(lines: list[str]) -> Iterator[Row]:
@@ -117,13 +117,13 @@ def _of_lists(lines: list[str]) -> Iterator[Row]:
 
 def _of_xml(text: str) -> list[Row]:
     if "<!DOCTYPE" in text[:4096]:
-        raise ValueError("is XML with a document type, which Export-Clixml does not write")
+        raise ValueError("XML with a DOCTYPE is not supported; use Export-Clixml output")
     try:
         root = ElementTree.fromstring(re.sub(r"^\s*<\?xml[^>]*\?>", "", text))
     except (ElementTree.ParseError, ValueError) as error:
-        raise ValueError(f"the XML is damaged or cut off: {error}") from None
+        raise ValueError(f"the XML is invalid or truncated: {error}") from None
     if root.tag != f"{CLIXML}Objs":
-        raise ValueError("is XML, but not what Export-Clixml writes")
+        raise ValueError("this XML file is not Export-Clixml output")
     known: dict[str, Any] = {}
     found: list[Row] = []
     for each in root:

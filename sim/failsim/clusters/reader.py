@@ -74,10 +74,12 @@ def read_cluster(path: str | Path) -> Cluster:
     nodes, groups, resources = _nodes(given), _groups(given), _resources(given)
     if not nodes or not resources:
         where = path if about is None else f"{path}/{about}"
-        raise ClusterError(f"{where}: names no {'resources' if nodes else 'nodes'}; {BRING}")
+        raise ClusterError(f"{where}: no {'resources' if nodes else 'nodes'} found; {BRING}")
     names = [node.name for node in nodes]
     if wrong := [name for name in names if _NO_NODE_NAME.search(name)]:
-        raise ClusterError(f"{path}: '{wrong[0][:80]}' is not a valid node name; correct it, or collect it again")
+        raise ClusterError(
+            f"{path}: '{wrong[0][:80]}' is not a valid node name; correct the name, or collect the cluster again"
+        )
     registry = {name: Local() for name in names}
     hives = {name.replace("\\", "/").lower(): words.text(key) for name, key in words.table(given.get("hives")).items()}
     checkpoints = [key for resource in resources for key in resource.checkpoints]
@@ -89,7 +91,7 @@ def read_cluster(path: str | Path) -> Cluster:
             else:
                 node, key = named(name.partition("/")[0], names), hives.get(name.lower(), "")
             if node not in registry or (about is not None and "/" not in name):
-                raise ValueError("lies in no folder that is called as a node")
+                raise ValueError("the file is not in a folder named after a node")
             _take(registry[node], name, read(), key)
         except ClusterError:
             raise  # the whole archive is unusable
@@ -116,16 +118,16 @@ def _about(name: str, read: Any) -> dict[str, Any]:
     try:
         given = json.loads(read_text(read()).text)
     except TextError as error:
-        raise ClusterError(f"{name}:{error}; collect it again") from None
+        raise ClusterError(f"{name}:{error}; collect the cluster again") from None
     except json.JSONDecodeError as error:
-        told = f"{name}:{error.lineno}:{error.colno}: the JSON is damaged or cut off here; collect it again"
+        told = f"{name}:{error.lineno}:{error.colno}: the JSON is invalid or truncated; collect the cluster again"
         raise ClusterError(told) from None
     except ClusterError:
         raise
     except UNREADABLE as error:
-        raise ClusterError(f"{name}: cannot be read ({reason(error)}); collect it again") from None
+        raise ClusterError(f"{name}: cannot be read ({reason(error)}); collect the cluster again") from None
     if not isinstance(given, dict):
-        raise ClusterError(f"{name}: is no object with 'nodes', 'groups' and 'resources'; {BRING}")
+        raise ClusterError(f"{name}: expected a JSON object with 'nodes', 'groups' and 'resources'; {BRING}")
     return given
 
 
@@ -223,11 +225,11 @@ def _take_text(local: Local, data: bytes) -> Callable[[], KeyTree]:
     """Add a `.reg` file. Returns a function for the tree of this file alone, which is rarely needed."""
     end = data.rstrip(b"\x1a\0")[-1:]
     if not end:
-        raise ValueError("is empty; export it again")
+        raise ValueError("the file is empty; export it again")
     if end == b"\r" and b"\n" not in data:
-        raise ValueError("has CR line endings, which 'reg export' does not write; export it again")
+        raise ValueError("the file has CR line endings, which 'reg export' does not write; export it again")
     if end != b"\n":
-        raise ValueError("is cut off in the middle of a line; export it again")
+        raise ValueError("the file ends in the middle of a line; export it again")
     try:
         file = in_view(import_reg(data))
     except RegTextError as error:
@@ -245,14 +247,15 @@ def _take_hive(local: Local, data: bytes, key: str) -> Callable[[], KeyTree]:
     top = key_of(key)
     if top is None:
         raise ValueError(
-            f"is a hive, which does not say its key; name it under 'hives' in {ABOUT}, or call the file by it, as "
+            "cannot determine which key this hive file contains; "
+            f"list it under 'hives' in {ABOUT}, or name the file after the key, as in "
             "NODE1-SOFTWARE_Contoso_App.hiv"
         )
     try:
         local.tree = local.tree.with_key(top, without_classes(read_hive(data)))
         times = read_written(data)
     except HiveError as error:
-        raise ValueError(f"{error}; 'reg save' writes one that is whole") from None
+        raise ValueError(f"{error}; save the hive again with 'reg save'") from None
     local.tops.append(top)
     for names, written in times.items():
         moment = words.filetime(written)

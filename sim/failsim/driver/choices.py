@@ -95,10 +95,10 @@ class Choices:
         """The first of these choices that this run, now over, did not offer; None where it offered all of them."""
         for name in pinned:
             if name in self.refused:
-                return f"choice '{name}' was {self.refused[name]} now"
+                return f"choice '{name}' was {self.refused[name]}"
             subject, _, count = name.rpartition("/")
             if not count.isdecimal() or not 0 < int(count) <= self._counts.get(subject, 0):
-                return f"choice '{name}' is not there any more"
+                return f"choice '{name}' no longer exists"
         return None
 
     def _choose(self, subject: str, low: int, high: int, shown: Callable[[int], str], drawn: int | None = None) -> int:
@@ -106,7 +106,7 @@ class Choices:
         name = f"{subject}/{count}"
         number = self.source(name, low, high if drawn is None else drawn)
         if not low <= number <= high:
-            self.refused[name] = f"{shown(number)} and lies between {shown(low)} and {shown(high)}"
+            self.refused[name] = f"{shown(number)}, but must now be between {shown(low)} and {shown(high)}"
             number = low
         if number != low:
             self.taken[name] = number

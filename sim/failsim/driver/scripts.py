@@ -144,7 +144,7 @@ def _interrupted(world: World, index: int) -> None:
     playing, act = world.scripts[index], world.steps[index].act
     assert isinstance(act, Script)
     invariant, where = world.recorder.begin.expect.changes, Location(playing.machine.reached)
-    why = f"{playing.node} loses power while the script runs, so the rest of it is not run"
+    why = f"{playing.node} loses power while the script runs, so the remaining lines do not run"
     if invariant is Invariant.UNLESS_REJECTED:  # the failure is a disturbance, and the operator sees it
         _note(world, index, Entry(Status.NOT_REACHED, where, act.name, why))
     elif invariant is not None:

@@ -53,7 +53,9 @@ def settled(world: World, node: str, command: Command, root: KeyTree, run: Calla
     if found.error is not None:
         return found
     if any(edit.value == _UNKNOWN for edit in found.edits):
-        return replace(found, doubt=(Status.UNRESOLVED, f"what it writes {HIDDEN_DATA}", HIDDEN_DATA.remedy))
+        return replace(
+            found, doubt=(Status.UNRESOLVED, f"the data that this line writes {HIDDEN_DATA}", HIDDEN_DATA.remedy)
+        )
     left_out = next((key for key in dict.fromkeys(e.key for e in found.edits) if _is_left_out(world, node, key)), None)
     return found if left_out is None else replace(found, doubt=_assumed(world, node, left_out))
 
@@ -100,7 +102,11 @@ def _unknown_input(world: World, node: str, command: Command) -> tuple[Status, s
         unknown = unknown and described.has_more(at.key) and not _is_modelled(world, described, at.key)
     if not unknown:
         return None
-    return Status.UNRESOLVED, f"what it does {described.reason(at.key, name or '')}", described.remedy(at.key)
+    return (
+        Status.UNRESOLVED,
+        f"the effect of this line {described.reason(at.key, name or '')}",
+        described.remedy(at.key),
+    )
 
 
 def _assumed(world: World, node: str, key: KeyPath) -> tuple[Status, str, str]:

@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from failsim.clusters.audit import Audit, Coverage, Finding, Kind
+from failsim.clusters.audit import FAILING, Audit, Coverage, Finding, Kind
 from failsim.registry import Value, as_typed
+from failsim.report.summary import counted as counted  # noqa: PLC0414 - the audit page imports it from here
+from failsim.report.summary import last_line
 from failsim.report.terminal import command, say, signs
 from rich.console import Console
 
 MEANS = {
-    Kind.EDITED: "edited where the resource does not run: undone when it comes online there",
-    Kind.MISSING: "a checkpoint without its key: nothing is saved",
-    Kind.DIFFERS: "different on a node where the resource does not run",
-    Kind.UNPROTECTED: "held by no checkpoint, and not the same on every node",
-    Kind.SHARED: "saved by two resources",
-    Kind.UNSETTLED: "offline, and its checkpoint was not collected",
+    Kind.EDITED: "changed on a passive node; reverted when the resource comes online there",
+    Kind.MISSING: "the checkpointed key does not exist on the owner node, so nothing is saved",
+    Kind.DIFFERS: "different on a passive node; either an edit or an old copy",
+    Kind.UNPROTECTED: "not checkpointed, and different between nodes",
+    Kind.SHARED: "checkpointed by resources in different roles",
+    Kind.UNSETTLED: "the resource is not known to be online, so its checkpoint cannot be verified",
 }
 """What each kind is about, in the order in which they are shown."""
 
@@ -25,15 +27,31 @@ FEW = 12
 
 TYPE_IF_MEANT = {Kind.EDITED, Kind.DIFFERS}
 
+_ACTIONS = {
+    Kind.MISSING: "To remove the checkpoint, run this",
+    Kind.UNPROTECTED: "To make the nodes match, run this",
+    Kind.SHARED: "To remove one of the checkpoints, run this",
+    Kind.UNSETTLED: "Before you audit again, run this",
+}
+
 
 def headline(audit: Audit) -> str:
-    """The answer in a line."""
-    nothing = "nothing that the next failover would undo"
-    if audit.inconclusive and not audit.findings:
-        return f"{audit.cluster or 'the cluster'}: inconclusive: no finding in what could be compared"
-    told = counted(len(audit.findings), "finding") if audit.findings else nothing
-    some = " in what was collected" if gaps(audit) else ""
-    return f"{audit.cluster or 'the cluster'}: {told}{some}"
+    """The title of the report."""
+    return f"Registry checkpoint audit of {audit.cluster or 'the cluster'}"
+
+
+def verdict(audit: Audit) -> tuple[bool | None, str]:
+    """Pass (True), fail (False) or inconclusive (None), as in the exit code, and a summary with counts."""
+    failing = sum(finding.kind in FAILING for finding in audit.findings)
+    others = len(audit.findings) - failing
+    parts = [f"{counted(failing, 'finding')} to fix before the next failover"] if failing else []
+    if others:
+        parts.append(f"{counted(others, 'finding')} to review")
+    if audit.inconclusive:
+        parts = [*(parts or ["no findings"]), "the collected data is incomplete or conflicting"]
+    elif not parts:
+        parts = ["the next failover reverts nothing" + (" in the keys that were checked" if gaps(audit) else "")]
+    return {0: True, 1: False, 3: None}[audit.exit_code], "; ".join(parts) + "."
 
 
 def gaps(audit: Audit) -> list[str]:
@@ -42,7 +60,7 @@ def gaps(audit: Audit) -> list[str]:
 
 
 def show_audit(audit: Audit, out: Console) -> None:
-    """The findings kind by kind, then what was not looked at."""
+    """Print the findings by kind, the checkpoint coverage, anything that was not checked, and the verdict."""
     sign = signs(out)
     say(out, headline(audit), style="bold")
     for kind, meaning in MEANS.items():
@@ -53,13 +71,15 @@ def show_audit(audit: Audit, out: Console) -> None:
         for finding in found[:MANY]:
             _show(finding, out)
         if len(found) > MANY:
-            say(out, f"And {len(found) - MANY:,} more: '--page FILE' and '--json' have them all.", indent=2)
+            say(out, f"... and {len(found) - MANY:,} more. Use --page FILE or --json to see all of them.", indent=2)
     _show_coverage(audit, out)
     if gaps(audit):
         say(out, "")
-        say(out, "Not looked at, so nothing is claimed of it:", style="bold")
+        say(out, "Not checked:", style="bold")
         for gap in gaps(audit):
             say(out, f"{sign['bullet']} {gap}", indent=2, hang=2)
+    say(out, "")
+    last_line(out, *verdict(audit))
 
 
 def _show_coverage(audit: Audit, out: Console) -> None:
@@ -67,7 +87,7 @@ def _show_coverage(audit: Audit, out: Console) -> None:
     if not audit.coverage:
         return
     say(out, "")
-    say(out, "Held by checkpoints:", style="bold")
+    say(out, "Checkpointed keys by resource:", style="bold")
     found: dict[str | None, list[Coverage]] = {}
     for each in audit.coverage:
         found.setdefault(each.resource, []).append(each)
@@ -75,14 +95,14 @@ def _show_coverage(audit: Audit, out: Console) -> None:
     told = [name for name in found if name not in whole or len(whole) <= FEW]
     for name in told:
         bare = [as_typed(each.key) for each in found[name] if not each.held]
-        loose = f"; in no checkpoint: {', '.join(bare)}" if bare else ""
-        line = f"{signs(out)['bullet']} {name or 'of no resource'}: {_held(found[name])}{loose}"
+        loose = f"; not checkpointed: {', '.join(bare)}" if bare else ""
+        line = f"{signs(out)['bullet']} {name or '(no resource)'}: {_held(found[name])}{loose}"
         say(out, line, indent=2, hang=2)
     if len(told) < len(found):
         others = [each for name in whole for each in found[name]]
         say(
             out,
-            f"{signs(out)['bullet']} {len(whole):,} {'others' if told else 'resources'}: {_held(others)}",
+            f"{signs(out)['bullet']} {len(whole):,} {'other resources' if told else 'resources'}: {_held(others)}",
             indent=2,
             hang=2,
         )
@@ -91,10 +111,6 @@ def _show_coverage(audit: Audit, out: Console) -> None:
 def _held(keys: list[Coverage]) -> str:
     held = [each for each in keys if each.held]
     return f"{counted(len(held), 'key')} with {counted(sum(each.values for each in held), 'value')}" if held else "none"
-
-
-def counted(count: int, what: str) -> str:
-    return f"{count:,} {what}{'' if count == 1 else 's'}"
 
 
 def _show(finding: Finding, out: Console) -> None:
@@ -109,14 +125,16 @@ def _show(finding: Finding, out: Console) -> None:
 
 def asked(finding: Finding) -> str:
     """What stands above the commands."""
-    verb = f"To keep what {finding.node} has, type" if finding.kind in TYPE_IF_MEANT else "Type"
+    verb = (
+        f"To keep the version on {finding.node}, run this" if finding.kind in TYPE_IF_MEANT else _ACTIONS[finding.kind]
+    )
     return f"{verb}:" if finding.shell is None else f"{verb} {finding.shell.phrase}:"
 
 
 def instead(finding: Finding) -> str:
     """What a node has, and what belongs there."""
-    return f"{finding.node} has {_data(finding.here)}, instead of {_data(finding.truth)}."
+    return f"On {finding.node}, the value is {_data(finding.here)}; expected: {_data(finding.truth)}."
 
 
 def _data(value: Value | None) -> str:
-    return "no such value" if value is None else value.show()
+    return "not set" if value is None else value.show()

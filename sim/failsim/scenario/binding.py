@@ -95,7 +95,7 @@ def bind(cmdlet: Cmdlet, arguments: Iterable[Argument]) -> Bound:
         elif bound.unmodelled:
             bound.given[f"Argument{index}"] = argument
         else:
-            problem = f"{show(argument.text or '')} is one word too many; quote what has blanks"
+            problem = f"unexpected argument {show(argument.text or '')}; put quotes around values that contain spaces"
             raise BindingError(Code.EXTRA_ARGUMENT, problem, argument)
     return bound
 
@@ -116,7 +116,7 @@ def _resolve(cmdlet: Cmdlet, argument: Argument) -> str:
     for spellings in (own, common):
         found = list(dict.fromkeys(name for spelling, name in spellings.items() if spelling.startswith(typed)))
         if len(found) > 1:
-            problem = f"-{argument.name} of {cmdlet.name} may be -{' or -'.join(found)}; write one out"
+            problem = f"parameter -{argument.name} of {cmdlet.name} is ambiguous; use -{' or -'.join(found)}"
             raise BindingError(Code.AMBIGUOUS_PARAMETER, problem, argument, *found)
         if found:
             return found[0]
@@ -139,16 +139,16 @@ def _with_value(cmdlet: Cmdlet, parameter: str, argument: Argument, rest: list[A
         word = f"-{rest[0].name}"  # it only looks like a parameter
         rest[0] = Argument("", word, word, value_offset=rest[0].offset)
     if not rest or rest[0].name:
-        raise BindingError(Code.MISSING_VALUE, f"nothing follows -{parameter}; it takes a value", argument, parameter)
+        raise BindingError(Code.MISSING_VALUE, f"missing value for -{parameter}", argument, parameter)
     return replace(rest.pop(0), name=argument.name, offset=argument.offset)
 
 
 def _put(bound: Bound, cmdlet: Cmdlet, parameter: str, argument: Argument) -> None:
     if parameter in bound.given:
-        problem = f"-{parameter} stands twice; once is enough"
+        problem = f"-{parameter} is specified more than once"
         raise BindingError(Code.DUPLICATE_PARAMETER, problem, argument, parameter)
     if parameter in cmdlet.strings and isinstance(argument.value, list):
-        problem = f"-{parameter} of {cmdlet.name} takes one string, not a list; use one command for each"
+        problem = f"-{parameter} of {cmdlet.name} takes one string, not a list; use a separate command for each item"
         raise BindingError(Code.WRONG_TYPE, problem, argument, parameter)
     bound.given[parameter] = argument
     if not is_modelled(cmdlet, parameter) and argument.value is not False:

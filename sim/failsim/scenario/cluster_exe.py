@@ -116,28 +116,28 @@ NODE = {
 CLUSTER = {"/ver[sion]": Takes.NOTHING, "/list": Takes.MAYBE}
 KNOWN = {"resource": RESOURCE, "group": GROUP, "node": NODE, "cluster": CLUSTER}
 
-RENAME = "a name is what a history knows a thing by; give it the name from the start"
-NO_PRIVATE = "it has no private properties here; '/properties' are the common ones"
-CRYPTO = "keys of cryptographic providers are not modelled; '/addcheckpoints' registers a registry key"
+RENAME = "use the new name from the start instead of renaming"
+NO_PRIVATE = "only resources have simulated private properties (use /properties for common properties)"
+CRYPTO = "only registry checkpoints (/addcheckpoints) are simulated"
 UNMODELLED = {
     "resource": {
         "/ren[ame]": RENAME,
-        "/maint[enancemode]": "disks have no maintenance here; '/offline' is what stops a resource",
+        "/maint[enancemode]": "disk maintenance mode is not simulated (use /offline to stop a resource)",
         "/addcryptocheck[points]": CRYPTO,
         "/removecryptocheck[points]": CRYPTO,
     },
     "group": {"/ren[ame]": RENAME, "/priv[properties]": NO_PRIVATE},
-    "node": {"/priv[properties]": NO_PRIVATE, "/force": "there is nothing to clean up; '/evict' removes a node"},
+    "node": {"/priv[properties]": NO_PRIVATE, "/force": "use /evict to remove a node"},
     "cluster": {
-        "/ren[ame]": "the cluster has no name here; leave it out",
-        "/quorum[resource]": "the quorum disk is given; the faults 'quorum-offline' and 'quorum-slow' change it",
-        "/prop[erties]": "the cluster has no properties here; a resource, a group and a node have",
-        "/priv[properties]": "the cluster has no properties here; a resource, a group and a node have",
-        "/create": "the cluster is there; 'cluster:' of the scenario says what it is",
-        "/add[nodes]": "the nodes are given; 'nodes:' of the scenario lists them",
-        "/changepass[word]": "accounts are not modelled; leave it out",
-        "/listnetpri[ority]": "networks are not modelled; leave it out",
-        "/setnetpri[ority]": "networks are not modelled; leave it out",
+        "/ren[ame]": "set 'name' under 'cluster' in the scenario instead",
+        "/quorum[resource]": "to disrupt the quorum disk, use the fault 'quorum-offline' or 'quorum-slow'",
+        "/prop[erties]": "use it with 'cluster resource', 'cluster group' or 'cluster node'",
+        "/priv[properties]": "use it with 'cluster resource'",
+        "/create": "define the cluster under 'cluster' in the scenario instead",
+        "/add[nodes]": "list all nodes under 'nodes' in the scenario instead",
+        "/changepass[word]": "accounts are not simulated",
+        "/listnetpri[ority]": "networks are not simulated",
+        "/setnetpri[ority]": "networks are not simulated",
     },
 }
 """What is documented and not modelled, and what is possible instead."""
@@ -180,7 +180,8 @@ def parse(words: Sequence[Word], names: Names) -> Request:
         return Nothing()
     if rest[0].text.lower() in UNMODELLED_OBJECTS:
         raise CommandError(
-            f"{show('cluster ' + rest[0].text)} is documented and not modelled; resource, group and node are",
+            f"{show('cluster ' + rest[0].text)} is not supported; "
+            "use 'cluster resource', 'cluster group' or 'cluster node'",
             rest[0].offset,
             Code.NOT_MODELLED,
         )
@@ -236,9 +237,7 @@ def _switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Word]]:
             unmodelled = _documented(typed, UNMODELLED[kind])
             if unmodelled is not None:
                 reason = UNMODELLED[kind][unmodelled]
-                raise CommandError(
-                    f"{show(typed)} is documented and not modelled: {reason}", word.offset, Code.NOT_MODELLED
-                )
+                raise CommandError(f"{show(typed)} is not supported; {reason}", word.offset, Code.NOT_MODELLED)
             plain = [_plain(each) for each in known]
             owner = "cluster" if kind == "cluster" else f"cluster {kind}"
             raise CommandError(f"'{owner}' has no switch {show(typed)}{hint(typed, plain)}", word.offset)
@@ -247,11 +246,11 @@ def _switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Word]]:
             value = rest.pop(0)  # KB 912397 writes a blank after the colon: /removecheck: "Software\..."
         name = _plain(documented)
         if value is not None and known[documented] is Takes.NOTHING:
-            raise CommandError(f"{show(typed)} takes no value; leave {show(':' + value.text)} out", word.offset)
+            raise CommandError(f"{show(typed)} does not take a value; remove {show(':' + value.text)}", word.offset)
         if value is None and known[documented] is Takes.VALUE:
-            raise CommandError(f"{name} needs {_wanted(name)}", word.offset)
+            raise CommandError(f"{name} requires {_wanted(name)}", word.offset)
         if name in found:
-            raise CommandError(f"{show(typed)} stands twice; once is enough", word.offset)
+            raise CommandError(f"{show(typed)} is specified more than once", word.offset)
         found[name] = Switch(name, value, word.offset)
     return found, arguments
 
@@ -263,17 +262,17 @@ def _plain(documented: str) -> str:
 def _wanted(name: str) -> str:
     """What a switch's value would be, as one types it."""
     if name.endswith("checkpoints"):
-        return f'a key; {name}:"SOFTWARE\\..."'
+        return f'a registry key, as in {name}:"SOFTWARE\\..."'
     kinds = {
-        "/group": "a group; /group:NAME",
-        "/type": 'a resource type; /type:"Generic Service"',
-        "/moveto": "a group; /moveto:GROUP",
-        "/node": "a node; /node:NODE",
-        "/setowners": "nodes; /setowners:NODE1,NODE2",
-        "/adddependency": "a resource; /adddependency:RESOURCE",
-        "/removedependency": "a resource; /removedependency:RESOURCE",
+        "/group": "a group, as in /group:NAME",
+        "/type": 'a resource type, as in /type:"Generic Service"',
+        "/moveto": "a group, as in /moveto:GROUP",
+        "/node": "a node, as in /node:NODE",
+        "/setowners": "a list of nodes, as in /setowners:NODE1,NODE2",
+        "/adddependency": "a resource, as in /adddependency:RESOURCE",
+        "/removedependency": "a resource, as in /removedependency:RESOURCE",
     }
-    return kinds.get(name, f"a node; {name}:NODE")
+    return kinds.get(name, f"a node, as in {name}:NODE")
 
 
 def _documented(typed: str, known: Sequence[str] | Mapping[str, object]) -> str | None:
@@ -286,14 +285,18 @@ def _documented(typed: str, known: Sequence[str] | Mapping[str, object]) -> str 
 
 
 def _too_many(word: Word) -> CommandError:
-    return CommandError(f"{show(word.text)} is one word too many; quote what has blanks", word.offset)
+    return CommandError(
+        f"unexpected argument {show(word.text)}; put quotes around values that contain spaces", word.offset
+    )
 
 
 def _only(switches: Switches) -> Switch:
     """The one switch of a line; none is `/status`. Raises CommandError for two."""
     if len(switches) > 1:
         second = list(switches.values())[1]
-        raise CommandError(f"{show(second.name)} is one switch too many; a line does one thing", second.offset)
+        raise CommandError(
+            f"unexpected second action {show(second.name)}; use a separate command for it", second.offset
+        )
     return next(iter(switches.values()), Switch("/status", None, 0))
 
 
@@ -309,7 +312,7 @@ def _nodes(word: Word, names: Names) -> tuple[str, ...]:
     for part in word.text.split(","):
         node = named(Word(part.strip(), word.offset), names.nodes, "node")
         if node in found:
-            raise CommandError(f"node {show(node)} stands twice; once is enough", word.offset)
+            raise CommandError(f"node {show(node)} is listed more than once", word.offset)
         found.append(node)
     return tuple(found)
 
@@ -317,7 +320,7 @@ def _nodes(word: Word, names: Names) -> tuple[str, ...]:
 def _waits(wait: Switch | None, switch: Switch, waiting: tuple[str, ...]) -> int:
     """How long the line waits. Raises CommandError where the switch is none that waits."""
     if wait is not None and switch.name not in waiting:
-        raise CommandError(f"/wait does not go with {switch.name}; leave it out", wait.offset)
+        raise CommandError(f"/wait cannot be used with {switch.name}", wait.offset)
     return _patience(wait)
 
 
@@ -337,7 +340,10 @@ def _assignments(
         words, listed = [listed, *words], None
     values = tuple(_assignment(word, known, kind, others=others) for word in words)
     if values and listed is not None:
-        raise CommandError(f"{show(listed.text)} lists and {show(words[0].text)} sets; do one", words[0].offset)
+        raise CommandError(
+            f"cannot show {show(listed.text)} and set {show(words[0].text)} in one command; use two commands",
+            words[0].offset,
+        )
     if listed is None:
         return values, None
     name = find(listed.text, known)
@@ -350,7 +356,7 @@ def _assignment(word: Word, known: dict[str, str], kind: str, *, others: bool) -
     """`Name=Value`: by the property's documented kind; one that is not documented is a DWORD if a number (assumed)."""
     found = _ASSIGNMENT.match(word.text)
     if found is None:
-        raise CommandError(f"{show(word.text)} sets no property; Name=Value would", word.offset)
+        raise CommandError(f"expected a property as Name=Value, found {show(word.text)}", word.offset)
     typed, text = found["name"], found["value"]
     name = find(typed, known)
     if name is None and not others:
@@ -398,7 +404,7 @@ def _resource(
         return _create(name, switches, wait, names)
     for each in ("/group", "/type", "/separate"):
         if each in switches:
-            raise CommandError(f"{each} goes with /create; add it, or leave {each} out", switches[each].offset)
+            raise CommandError(f"{each} can only be used with /create", switches[each].offset)
     switch = _only(switches)
     patience = _waits(wait, switch, ("/online", "/offline"))
     if switch.name in ("/properties", "/privproperties"):
@@ -406,7 +412,7 @@ def _resource(
     if name is None:
         if switch.name in ("/status", "/checkpoints", "/cryptocheckpoints"):
             return OnResource(LISTS[switch.name], None)
-        raise CommandError(f"which resource{hint('', names.resources)}")
+        raise CommandError(f"missing resource name{hint('', names.resources)}")
     resource = named(name, names.resources, "resource")
     if switch.value is not None:
         return _resource_with(resource, switch, switch.value, names)
@@ -446,13 +452,13 @@ def _resource_with(resource: str, switch: Switch, value: Word, names: Names) -> 
 def _create(name: Word | None, switches: Switches, wait: Switch | None, names: Names) -> Request:
     """`/create /group:G /type:T [/separate]`; a Resource Monitor of its own makes no difference here."""
     if name is None:
-        raise CommandError("which resource; name the one to create", switches["/create"].offset)
+        raise CommandError("missing the name of the resource to create", switches["/create"].offset)
     for switch in (*switches.values(), *((wait,) if wait is not None else ())):
         if switch.name not in ("/create", "/group", "/type", "/separate"):
-            raise CommandError(f"{show(switch.name)} does not go with /create; leave it out", switch.offset)
+            raise CommandError(f"{show(switch.name)} cannot be used with /create", switch.offset)
     for needed in ("/group", "/type"):
         if needed not in switches:
-            raise CommandError(f"/create needs {_wanted(needed)}", switches["/create"].offset)
+            raise CommandError(f"/create requires {_wanted(needed)}", switches["/create"].offset)
     group, kind = switches["/group"].value, switches["/type"].value
     assert group is not None
     assert kind is not None
@@ -464,7 +470,7 @@ def _create(name: Word | None, switches: Switches, wait: Switch | None, names: N
 def new_name(word: Word, known: Sequence[str]) -> str:
     """The name of what is created; one that is known already is that one. Raises CommandError for none."""
     if not word.text.strip():
-        raise CommandError("an empty name; name it", word.offset)
+        raise CommandError("the name must not be empty", word.offset)
     return find(word.text, known) or word.text
 
 
@@ -482,7 +488,7 @@ def _properties(name: Word | None, switch: Switch, arguments: list[Word], names:
     if not values:
         return OnResource(ResourceVerb.COMMON if common else ResourceVerb.PRIVATE, resource, name=listed)
     if resource is None:
-        raise CommandError(f"which resource{hint('', names.resources)}")
+        raise CommandError(f"missing resource name{hint('', names.resources)}")
     return SetParameters(resource, values, common)
 
 
@@ -494,8 +500,8 @@ def _default(name: Word | None, switches: Switches, default: Switch, names: Name
     """`/prop:NAME[,NAME] /usedefault`: a common property back to its default, a private one deleted."""
     switch = next(iter(switches.values()), None)
     if name is None or switch is None or switch.value is None or not switch.name.endswith("properties"):
-        right = "'cluster res RESOURCE /prop:RestartAction /usedefault' would be"
-        raise CommandError(f"/usedefault is for the properties that are named before it; {right}", default.offset)
+        right = "'cluster res RESOURCE /prop:RestartAction /usedefault'"
+        raise CommandError(f"/usedefault requires a resource and a property, as in {right}", default.offset)
     resource, common = named(name, names.resources, "resource"), switch.name == "/properties"
     known = {**COMMON, **UNHEEDED} if common else PRIVATE
     values = tuple((find(each.text, known) or each.text, None) for each in _parts(switch.value))
@@ -506,7 +512,9 @@ def _keys(value: Word) -> tuple[str, ...]:
     keys = tuple(value.text.split(","))
     for key in keys:
         if not key.strip("\\") or "\\\\" in key.strip("\\"):
-            raise CommandError(f"{show(key)} is no key; SOFTWARE\\... would be", value.offset)
+            raise CommandError(
+                f"{show(key)} is not a valid registry key; expected a key such as SOFTWARE\\...", value.offset
+            )
     return keys
 
 
@@ -523,7 +531,7 @@ def _group(name: Word | None, switches: Switches, arguments: list[Word], wait: S
         if switch.name == "/properties" and not arguments:
             _, listed = _assignments(switch, arguments, GROUP_COMMON, "common property", others=False)
             return OnGroup(GroupVerb.COMMON, None, name=listed)
-        raise CommandError(f"which group{hint('', names.groups)}")
+        raise CommandError(f"missing group name{hint('', names.groups)}")
     if switch.name == "/create":
         return Reconfigure(CreateGroup(new_name(name, names.groups)))
     group = named(name, names.groups, "group")
@@ -556,12 +564,12 @@ def _node(name: Word | None, switches: Switches, arguments: list[Word], wait: Sw
     match switch.name:
         case "/evict":
             if node is None:
-                raise CommandError(f"which node{hint('', names.nodes)}", switch.offset)
+                raise CommandError(f"missing node name{hint('', names.nodes)}", switch.offset)
             return Reconfigure(EvictNode(node))
         case "/properties":
             if arguments or (switch.value is not None and "=" in switch.value.text):
                 raise CommandError(
-                    "the properties of a node are not to be set here; '/properties' lists them", switch.offset
+                    "setting node properties is not supported; use /properties alone to list them", switch.offset
                 )
             return OnNode(NodeVerb.COMMON, node)
         case "/listinterfaces":

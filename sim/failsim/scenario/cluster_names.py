@@ -32,4 +32,4 @@ def why_other(name: str, first: str, names: Names) -> str:
     own = names.cluster or first
     if is_certainly_this(name, names) or not own or same(name, own):
         return ""
-    return f"it addresses the cluster {show(name)}, but the simulated cluster is {show(own)}"
+    return f"the command targets the cluster {show(name)}, but the simulated cluster is {show(own)}"

@@ -32,7 +32,7 @@ QUORUM = "Q:\\MSCS"
 CANCELLED = "The operation was cancelled."
 """What reg says where its question is not answered with yes; its status is 0 then (Wine's tests of reg.exe)."""
 
-UNANSWERED = "it asks whether to do it, and nobody there says yes; with /f it does not ask"
+UNANSWERED = "the command asks for confirmation and gets no answer; add /f to skip the prompt"
 """Why nothing has changed then."""
 
 

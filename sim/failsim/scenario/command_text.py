@@ -55,10 +55,10 @@ def parse_command(text: str, names: Names, files: Files, view: int = 64, *, answ
     """
     text = text.removesuffix("\n")  # a block of YAML (> or |) ends in one
     if "\n" in text or "\r" in text:
-        raise CommandError("a command is one line; several commands are a list")
+        raise CommandError("a command must be on one line; write several commands as a list")
     begins = _BEGINS.match(text)
     if begins is None:
-        raise CommandError("an empty command; type one")
+        raise CommandError("the command is empty")
     first = Word(begins[1] or begins[2], begins.end() - len(begins[1] or begins[2]))
     tool = tool_of(first)
     if tool in PROGRAMS:
@@ -68,7 +68,7 @@ def parse_command(text: str, names: Names, files: Files, view: int = 64, *, answ
         except CommandError as error:
             raise _told_of_variable(text, error) from None
     if first.text.startswith("$"):
-        raise MoreError(f"{show(first.text)} is a variable; write what it holds where it is used")
+        raise MoreError(f"variable {show(first.text)} cannot be expanded here; replace it with its value")
     if not first.text.startswith("("):
         known = (*FOLLOWED, *powershell.UNMODELLED_CMDLETS, *PLAIN_ALIASES)
         if find(first.text.rstrip(";"), known) is None:
@@ -164,7 +164,7 @@ def _words(text: str) -> list[Word]:
     words = split(text, carets=True)
     for word in words:
         if word.bare and (word.text in ("&&", "||") or word.text.startswith("|") or (word.text == "&" and word.offset)):
-            raise CommandError("more than one program on a line; a list has a line for each", word.offset)
+            raise CommandError("found more than one command on the line; write each command separately", word.offset)
     return words[1:] if words[0].text == "&" else words
 
 
@@ -176,7 +176,7 @@ def _told_of_variable(text: str, error: CommandError) -> CommandError:
     found = _VARIABLE.match(text, error.offset)
     if found is None:
         return error
-    return CommandError(f"{show(found[1])} is a variable; write what it holds where it is used", error.offset)
+    return CommandError(f"variable {show(found[1])} cannot be expanded here; replace it with its value", error.offset)
 
 
 def _instead(tool: str, known: Sequence[str]) -> str:
@@ -184,9 +184,8 @@ def _instead(tool: str, known: Sequence[str]) -> str:
     if tool in INSTEAD:
         return f"; {INSTEAD[tool]}"
     if tool.startswith("$"):
-        return "; there are no variables: write the value where it is used"
+        return "; replace the variable with its value"
     close = hint(tool, known)
-    if "did you mean" in close:
+    if close.endswith("?"):
         return close
-    known_here = "'reg', 'cluster', 'net', 'sc' and cmdlets of clusters and registry are known"
-    return f"; {known_here}: what another tool changes in the registry, 'reg add' changes here"
+    return "; use reg, cluster, net, sc, or a cluster or registry cmdlet (write another tool's changes as 'reg add')"

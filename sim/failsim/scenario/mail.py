@@ -22,7 +22,7 @@ _ENCODED = re.compile(
 )
 _CHARSET = re.compile(r"^Content-Type:.*(?:\n[ \t].*)*?\bcharset=", re.IGNORECASE | re.MULTILINE)
 _SIGNATURES = ("application/pkcs7-signature", "application/x-pkcs7-signature", "application/pgp-signature")
-_SAVE = "copy the mail's text into a .txt file"
+_SAVE = "copy the email's text into a .txt file"
 
 
 class MailError(ValueError):
@@ -46,7 +46,7 @@ def mail_text(data: bytes, code_page: int) -> str:
         subject = " ".join(str(mail["Subject"] or "").split())
         body = "\n\n".join(_texts(mail, code_page))
     except RecursionError:
-        raise MailError(f"the mail's parts are nested too deeply; {_SAVE}") from None
+        raise MailError(f"the email's parts are nested too deeply; {_SAVE}") from None
     return f"Subject: {subject}\n\n{body}" if subject and body.strip() else body
 
 
@@ -56,7 +56,9 @@ def _texts(part: Message, code_page: int) -> Iterator[str]:
         return
     if part.get_filename() or part.get_content_disposition() == "attachment":
         name = part.get_filename() or kind
-        raise MailError(f"the mail has the attachment {name!r}; save it, {_SAVE} beside it, and check that file")
+        raise MailError(
+            f"the email has the attachment {name!r}; save it, {_SAVE} in the same folder, and check that file"
+        )
     if part.is_multipart():
         _check_whole(part)
         parts: list[Message] = part.get_payload()  # type: ignore[assignment]
@@ -68,12 +70,12 @@ def _texts(part: Message, code_page: int) -> Iterator[str]:
     data = part.get_payload(decode=True)
     _check_whole(part)
     if kind not in ("text/plain", "text/html") or not isinstance(data, bytes):
-        raise MailError(f"the mail has a part of type {kind}, which failsim cannot analyze; {_SAVE}")
+        raise MailError(f"the email has a part of type {kind}, which failsim cannot analyze; {_SAVE}")
     charset = part.get_content_charset("us-ascii")
     try:
         text = read_text(data, code_page).text if charset == "us-ascii" else data.decode(charset)
     except (LookupError, UnicodeError, TextError):
-        raise MailError(f"the mail cannot be read in its character set {charset!r}; {_SAVE}") from None
+        raise MailError(f"the email cannot be read in its character set {charset!r}; {_SAVE}") from None
     text = text.removeprefix("\ufeff").replace("\r\n", "\n")
     if str(part.get_param("format")).lower() == "flowed":
         joint = "" if str(part.get_param("delsp")).lower() == "yes" else " "
@@ -83,4 +85,4 @@ def _texts(part: Message, code_page: int) -> Iterator[str]:
 
 def _check_whole(part: Message) -> None:
     if part.defects:
-        raise MailError(f"the mail is damaged or truncated; save it again, or {_SAVE}")
+        raise MailError(f"the email is damaged or truncated; save it again, or {_SAVE}")

@@ -36,13 +36,14 @@ def parse(words: Sequence[Word], names: Names) -> Request:
     verb = ServiceVerb(words[0].text.lower())
     named = [word for word in words[1:] if word.text.lower() not in SURE]
     if not named:
-        raise CommandError("net start and net stop need a service; 'net stop clussvc'")
+        raise CommandError("missing service name; write it as in 'net stop clussvc'")
     if len(named) > 1:
-        wrong, code = "is one word too many; quote what has blanks", Code.INVALID
+        extra = show(named[1].text)
+        problem, code = f"unexpected argument {extra}; put quotes around values that contain spaces", Code.INVALID
         if named[0].text.lower() in CLUSTER_SERVICE and named[1].text[1:].lower() in SWITCHES:
-            wrong = "is documented and not modelled; 'fault: quorum-write-error' lets saves fail"
+            problem = f"{extra} is not supported; to make checkpoint saves fail, use 'fault: quorum-write-error'"
             code = Code.NOT_MODELLED
-        raise CommandError(f"{show(named[1].text)} {wrong}", named[1].offset, code)
+        raise CommandError(problem, named[1].offset, code)
     return on_service(verb, named[0], names)
 
 
@@ -50,8 +51,10 @@ def on_service(verb: ServiceVerb, service: Word, names: Names) -> Request:
     """What is asked of the service of that name. Raises CommandError with the nearest one."""
     if service.text.lower() in CLUSTER_SERVICE:
         if verb is ServiceVerb.RESTART:
-            right = "'net stop clussvc' and 'net start clussvc' would be"
-            raise CommandError(f"the cluster service leaves and joins in two steps; {right}", service.offset)
+            right = "use 'net stop clussvc' and then 'net start clussvc'"
+            raise CommandError(
+                f"restarting the Cluster service in one command is not supported; {right}", service.offset
+            )
         return OnNode(NodeVerb(verb.value), None)
     found = clustered(service.text, names)
     if found is None:

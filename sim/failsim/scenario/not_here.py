@@ -29,13 +29,13 @@ TYPOGRAPHIC = {
     **dict.fromkeys("\u2010\u2011\u2012\u2013\u2014\u2015\u2212", "-"),
 }
 """What a word processor makes of a quote or a dash, and what was typed."""
-_STEPS = "the next step's 'at: +30s' waits"
-_NO_NEED = "leave it out: nothing here needs it"
-_KILL = "'fault: fail' with 'resource:' ends a resource's process"
-_ON = "'on: NODE' beside 'do' says where a command is typed"
-_SHELL = "write the command itself"
-_WHOLE = "write the whole path in each command"
-_SCRIPT = "write out the commands that it comes to: what decides or repeats is not followed"
+_STEPS = "to wait, give the next step a delay such as 'at: +30s'"
+_NO_NEED = "remove it, because it has no effect on the simulated cluster"
+_KILL = "to end a resource's process, use a step with 'fault: fail' and 'resource: NAME'"
+_ON = "to run a command on another node, add 'on: NODE' to its step"
+_SHELL = "write the command without 'runas'"
+_WHOLE = "use the full path in each command instead"
+_SCRIPT = "variables, conditions and loops need a 'script:' step or a .ps1 or .cmd file"
 
 INSTEAD = {
     "wait": _STEPS,
@@ -45,6 +45,8 @@ INSTEAD = {
     **dict.fromkeys(IDLE, _NO_NEED),
     **dict.fromkeys(("cd", "set-location", "sl", "push-location", "pushd", "pop-location", "popd"), _WHOLE),
     **dict.fromkeys(("set", "if", "for", "foreach", "while", "goto", "try", "function", "param"), _SCRIPT),
-    **dict.fromkeys(("cluadmin", "cluadmin.msc"), "what its menus do, 'cluster' and the cmdlets do"),
+    **dict.fromkeys(
+        ("cluadmin", "cluadmin.msc"), "use cluster.exe or a failover cluster cmdlet instead of the graphical tool"
+    ),
 }
 """Commands of other tools, in small letters, and what to write where one would type them."""

@@ -90,31 +90,33 @@ from failsim.scenario.words import (
 from msgspec import Struct
 from msgspec.structs import replace
 
-_CRYPTO = "keys of cryptographic providers are not modelled; -RegistryCheckpoint registers a registry key"
+_NEEDS_SCRIPT = "is supported only in a script; use a 'script:' step or a .ps1 file"
+_CRYPTO = "only registry checkpoints (-RegistryCheckpoint) are simulated"
 UNMODELLED: dict[str, dict[str, str]] = {
     "Start-ClusterNode": {
         **dict.fromkeys(
-            ("FixQuorum", "FQ", "ForceQuorum"), "no quorum is forced here; start the nodes that make a majority"
+            ("FixQuorum", "FQ", "ForceQuorum"), "start enough nodes to form a majority instead of forcing quorum"
         ),
-        "PreventQuorum": "a node that starts joins where it can; leave it out",
-        "IgnorePersistentState": "groups come online as they were; leave it out",
+        "PreventQuorum": "remove it to start the node normally",
+        "IgnorePersistentState": "remove it to let the roles return to their previous state",
     },
     "Set-ClusterQuorum": dict.fromkeys(
-        ("CloudWitness", "AccountName", "Endpoint", "AccessKey"), "a cloud witness votes as a share: -FileShareWitness"
+        ("CloudWitness", "AccountName", "Endpoint", "AccessKey"),
+        "use -FileShareWitness, which votes like a cloud witness",
     ),
     "Add-ClusterCheckpoint": dict.fromkeys(
         ("CryptoCheckpointName", "CryptoCheckpointType", "CryptoCheckpointKey"), _CRYPTO
     ),
     "Remove-ClusterCheckpoint": {"CryptoCheckpoint": _CRYPTO},
-    "Remove-ClusterGroup": {"RemoveResources": "'Remove-ClusterResource' removes each of them first"},
-    "Remove-ClusterNode": {"CleanupDisks": "disks are not cleaned up; leave it out"},
-    "Get-ClusterOwnerNode": {"ResourceType": "every node may host every type; -Resource and -Group have owners"},
+    "Remove-ClusterGroup": {"RemoveResources": "remove each resource with Remove-ClusterResource first"},
+    "Remove-ClusterNode": {"CleanupDisks": "remove it, because disk cleanup is not simulated"},
+    "Get-ClusterOwnerNode": {"ResourceType": "use -Resource or -Group"},
 }
 """Documented parameters that are not modelled, and what is possible instead."""
 
 UNMODELLED_CMDLETS = {
-    "Suspend-ClusterResource": "it is maintenance of a disk; 'Stop-ClusterResource' takes a resource offline",
-    "Resume-ClusterResource": "it is maintenance of a disk; 'Start-ClusterResource' brings a resource online",
+    "Suspend-ClusterResource": "to take a resource offline, use Stop-ClusterResource",
+    "Resume-ClusterResource": "to bring a resource online, use Start-ClusterResource",
 }
 """Documented cmdlets that are not modelled (fact 123)."""
 
@@ -198,7 +200,7 @@ def parse(line: str, names: Names, view: int, *, answered: bool = True) -> Reque
         return _columns(calls, names)
     if len(calls) > 2:
         raise MoreError(
-            "a pipe hands on one object once here; type the cmdlets one after the other", calls[2].name.offset
+            "a pipeline of more than two cmdlets requires a script; run the cmdlets separately", calls[2].name.offset
         )
     name = [cmdlet(call.name) for call in calls][-1]
     if name == "Sort-Object":
@@ -252,14 +254,14 @@ def request_of(name: str, given: Given, names: Names) -> Request:
             return on_service(ServiceVerb(verb.lower()), _required(name, given, "Name"), names)
         case "EventLog":
             return _event_log(given, names)
-    raise CommandError(f"{name} is not known here")
+    raise CommandError(f"{name} is not supported")
 
 
 def cmdlet(word: Word) -> str:
     """The cmdlet of that name. Raises CommandError with the nearest one."""
     refused = find(word.text, UNMODELLED_CMDLETS)
     if refused is not None:
-        problem = f"{refused} is documented and not modelled: {UNMODELLED_CMDLETS[refused]}"
+        problem = f"{refused} (disk maintenance mode) is not supported; {UNMODELLED_CMDLETS[refused]}"
         raise CommandError(problem, word.offset, Code.NOT_MODELLED)
     found = find(word.text, FOLLOWED) or PLAIN_ALIASES.get(word.text.lower())
     if found is None:
@@ -277,10 +279,12 @@ def _pipeline(line: str) -> list[_Call]:
     except SyntaxProblem as problem:
         raise CommandError(problem.problem, problem.offset) from None
     if len(body) != 1 or parameters or blocks:
-        raise MoreError("several commands on a line; as a list, each has its own", body[1][1] if len(body) > 1 else 0)
+        raise MoreError(
+            "found more than one command on the line; write each command separately", body[1][1] if len(body) > 1 else 0
+        )
     kind, at, *parts = body[0]
     if kind != "pipeline" or any(part[0] != "command" for part in parts[0]):
-        raise MoreError("more than commands", at)
+        raise MoreError(f"this statement {_NEEDS_SCRIPT}", at)
     return [
         _Call(_word(_literal(line, name)), [_argument(line, each) for each in given])
         for _, _, _, name, given, _ in parts[0]
@@ -291,7 +295,7 @@ def program_words(line: str) -> list[Word]:
     """The words that PowerShell passes to a program, from a line such as `& reg add 'KEY'`. Raises CommandError."""
     call, *others = _pipeline(line)
     if others or any(each.name for each in call.arguments):
-        raise MoreError("only PowerShell can tell which arguments the program gets", call.name.offset)
+        raise MoreError(f"this program call {_NEEDS_SCRIPT}", call.name.offset)
     return [call.name, *map(_word, call.arguments)]
 
 
@@ -300,7 +304,7 @@ def _argument(line: str, node: Any) -> Argument:
     if kind == "value":
         return _literal(line, what[0])
     if kind != "parameter":
-        raise MoreError("what stands here is worked out by PowerShell", at)
+        raise MoreError(f"this expression {_NEEDS_SCRIPT}", at)
     if what[1] is None:
         return Argument(what[0], offset=at, value_offset=at)
     return replace(_literal(line, what[1]), name=what[0], offset=at)
@@ -320,15 +324,15 @@ def _literal(line: str, node: Any) -> Argument:
         case "array":
             items = [_literal(line, each).text or "" for each in what[0]]
             if any("," in item for item in items):
-                raise MoreError("what stands here is worked out by PowerShell", at)
+                raise MoreError(f"this expression {_NEEDS_SCRIPT}", at)
             return Argument("", items, ",".join(items), at, at)
         case "paren" if what[0][0] == "cast" and what[0][2] == "byte[]" and what[0][3][0] == "paren":
             return _literal(line, what[0][3][2])  # ([byte[]](1,2))
         case "var" if what[0].lower() in _CONSTANTS:
             return Argument("", _CONSTANTS[what[0].lower()], f"${what[0]}", at, at)
         case "var":
-            raise MoreError(f"{show('$' + what[0])} is a variable; write what it holds where it is used", at)
-    raise MoreError("what stands here is worked out by PowerShell", at)
+            raise MoreError(f"variable {show('$' + what[0])} cannot be expanded here; replace it with its value", at)
+    raise MoreError(f"this expression {_NEEDS_SCRIPT}", at)
 
 
 def _word(argument: Argument) -> Word:
@@ -339,16 +343,16 @@ def _handed_on(producer: _Call, consumer: _Call) -> Argument:
     """The argument that the piped object stands for. Raises CommandError where nothing fits."""
     name, taker = cmdlet(producer.name), cmdlet(consumer.name)
     if name not in PIPED:
-        raise MoreError(f"{name} hands on no object here{hint(name, PIPED)}", producer.name.offset)
+        raise MoreError(f"{name} is not supported at the start of a pipeline{hint(name, PIPED)}", producer.name.offset)
     naming, takers = PIPED[name]
     parameter = takers.get(taker.split("-")[1])
     if parameter is None or taker in _ASKS_FOR_OWNED:
         fitting = [each for each in FOLLOWED if each.split("-")[1] in takers]
-        raise MoreError(f"{taker} takes nothing from {name}{hint(taker, fitting)}", consumer.name.offset)
+        raise MoreError(f"piping {name} to {taker} is not supported{hint(taker, fitting)}", consumer.name.offset)
     given = _given(producer)
     word = given.get("LiteralPath") or given.get(naming)
     if word is None:
-        raise MoreError(f"a pipe hands on one object here; name it with -{naming}", producer.name.offset)
+        raise MoreError(f"only one object can be piped here; select it with -{naming}", producer.name.offset)
     return Argument(parameter, word.text, word.text, word.offset, word.offset, quoted=not word.bare)
 
 
@@ -366,7 +370,9 @@ def _given(call: _Call, piped: Argument | None = None) -> Given:
     bound = bind(entry, call.arguments)
     if piped is not None:  # PowerShell binds pipeline input last
         if piped.name in bound.given:
-            problem = f"-{piped.name} of {name} is given as well as piped; name the other parameters"
+            problem = (
+                f"-{piped.name} of {name} is set by both an argument and the pipeline; pass the other arguments by name"
+            )
             raise MoreError(problem, bound.given[piped.name].offset)
         bound.given[piped.name] = piped
     for parameter in bound.unmodelled:
@@ -374,14 +380,14 @@ def _given(call: _Call, piped: Argument | None = None) -> Given:
     given: Given = {}
     for parameter, argument in bound.given.items():
         if parameter == "WhatIf":
-            raise MoreError("-WhatIf changes nothing; leave it out", argument.offset)
+            raise MoreError("a command with -WhatIf changes nothing; remove -WhatIf", argument.offset)
         if parameter in entry.shell_only or parameter not in (*entry.spellings.values(), *_ONLY_SHOWN):
-            raise MoreError(f"-{argument.name or parameter} of {name} is worked out by PowerShell", argument.offset)
+            raise MoreError(f"-{argument.name or parameter} of {name} {_NEEDS_SCRIPT}", argument.offset)
         word = _word(argument)
         several = isinstance(argument.value, list) and parameter not in _LISTS
         pattern = parameter in ("Name", "ResourceName") and parameter not in entry.strings and has_wildcards(word.text)
         if several or pattern:
-            raise MoreError(f"{show(word.text)} is worked out by PowerShell", word.offset)
+            raise MoreError(f"the argument {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
         if parameter in entry.values or (parameter in entry.switches and argument.value):
             given[parameter] = word
     return given
@@ -393,15 +399,15 @@ def _not_modelled(name: str, parameter: str, offset: int = 0) -> CommandError:
     if entry.others is None:
         problem = f"-{parameter} of {name} is not supported{hint(parameter, entry.modelled)}"
         return CommandError(problem, offset, Code.NOT_MODELLED)
-    instead = UNMODELLED.get(name, {}).get(parameter, "leave it out")
+    instead = UNMODELLED.get(name, {}).get(parameter, "remove it")
     kind = CommandError if name.split("-")[1] in REQUESTS else MoreError  # for a file it may be irrelevant
-    return kind(f"-{parameter} of {name} is documented and not modelled: {instead}", offset, Code.NOT_MODELLED)
+    return kind(f"-{parameter} of {name} is not supported; {instead}", offset, Code.NOT_MODELLED)
 
 
 def _required(name: str, given: Given, parameter: str) -> Word:
     word = given.get(parameter)
     if word is None:
-        raise CommandError(f"{name} needs -{parameter}; name it")
+        raise CommandError(f"{name} requires -{parameter}")
     return word
 
 
@@ -458,7 +464,7 @@ def _node(name: str, verb: str, given: Given, names: Names) -> Request:
         to = named(given["TargetNode"], names.nodes, "node") if "TargetNode" in given else None
         return OnNode(NodeVerb.DRAIN, node, FOREVER if "Wait" in given else None, to=to)
     if "TargetNode" in given:
-        raise CommandError("-TargetNode says where -Drain moves the groups; add -Drain", given["TargetNode"].offset)
+        raise CommandError("-TargetNode can only be used with -Drain", given["TargetNode"].offset)
     verbs = {
         "Suspend": NodeVerb.PAUSE,
         "Resume": NodeVerb.RESUME,
@@ -466,7 +472,7 @@ def _node(name: str, verb: str, given: Given, names: Names) -> Request:
         "Stop": NodeVerb.STOP,
         "Get": NodeVerb.STATUS,
     }
-    failback = named(given["Failback"], tuple(Failback), "way to fail back") if "Failback" in given else Failback.NO
+    failback = named(given["Failback"], tuple(Failback), "-Failback value") if "Failback" in given else Failback.NO
     clears = "ClearQuarantine" in given or "CQ" in given
     return OnNode(verbs[verb], node, _wait(given), failback=Failback(failback), clears_quarantine=clears)
 
@@ -476,7 +482,7 @@ def _quorum(name: str, verb: str, given: Given) -> Request:
         return OnCluster(ClusterVerb.QUORUM)
     stated = [each for each in MODELS if each in given]
     if len(stated) != 1:
-        problem = f"{name} needs one of -{', -'.join(MODELS)}; name it" if not stated else "one way to count is enough"
+        problem = f"{name} requires exactly one of -{', -'.join(MODELS)}"
         raise CommandError(problem, given[stated[1]].offset if stated else 0)
     model = MODELS[stated[0]]
     return Reconfigure(SetQuorum(model, None if model is Model.NODE_MAJORITY else given[stated[0]].text))
@@ -490,15 +496,15 @@ def _property_of(line: str, names: Names) -> Request:
     """`(Get-ClusterNode N).NodeWeight`, with `= VALUE` to set it; of the cluster as well. Raises CommandError."""
     found = _PROPERTY_OF.match(line)
     if found is None:
-        raise MoreError(f"{show(line.strip())} is no property; '(Get-ClusterNode NODE).NodeWeight' would be")
+        raise MoreError(f"expected a property such as '(Get-ClusterNode NODE).NodeWeight', found {show(line.strip())}")
     inner = _pipeline(" " * found.start("inner") + found["inner"])
     call = inner[0]
     node: str | None = None
     if call.name.text.lower() not in ("get-clusternode", "get-cluster"):
         nearest = hint(call.name.text, ("Get-ClusterNode", "Get-Cluster"))
-        raise CommandError(f"{show(call.name.text)} has no properties here{nearest}", call.name.offset)
+        raise CommandError(f"properties of {show(call.name.text)} are not supported here{nearest}", call.name.offset)
     if len(inner) > 1 or (call.name.text.lower() == "get-cluster" and call.arguments):
-        raise MoreError("what stands here is worked out by PowerShell", call.name.offset)
+        raise MoreError(f"this expression {_NEEDS_SCRIPT}", call.name.offset)
     if call.name.text.lower() == "get-clusternode":
         node = named(_required("Get-ClusterNode", _given(call), "Name"), names.nodes, "node")
     known = CLUSTER_PROPERTIES if node is None else NODE_PROPERTIES
@@ -519,17 +525,20 @@ def assigned(node: str | None, prop: str, word: Word, names: Names) -> Request:
         case "DynamicQuorum":
             return Reconfigure(SetDynamicQuorum(bool(number(word, 0, 1, prop))))
         case "LowerQuorumPriorityNodeID":
-            chosen = number(word, 0, len(names.nodes), "a node's number")
+            chosen = number(word, 0, len(names.nodes), "a node ID")
             return Reconfigure(SetLowerPriority(names.nodes[chosen - 1] if chosen else None))
     settable = "NodeWeight, DynamicQuorum and LowerQuorumPriorityNodeID"
-    raise CommandError(f"{prop} is not to be set; {settable} are", word.offset)
+    raise CommandError(f"{prop} cannot be set; only {settable} can", word.offset)
 
 
 def _columns(calls: Sequence[_Call], names: Names) -> Request:
     """`Get-ClusterNode | ft Name, DynamicWeight`: what is shown of each node. Raises CommandError."""
     source, table = calls
     if find(source.name.text, ("Get-ClusterNode",)) is None:
-        raise CommandError(f"only nodes are shown in columns here; 'Get-ClusterNode | {table.name.text} Name' would be")
+        raise CommandError(
+            f"{table.name.text} is supported only after Get-ClusterNode, as in 'Get-ClusterNode | {table.name.text} "
+            "Name'"
+        )
     given = _given(source)
     columns = []
     for each in (part for argument in table.arguments for part in _parts(_word(argument))):
@@ -550,7 +559,7 @@ def _checkpoint(name: str, verb: str, given: Given, names: Names) -> Request:
         return OnResource(ResourceVerb.CRYPTO if only_crypto else ResourceVerb.CHECKPOINTS, resource, name=pattern)
     key = given.get("CheckpointName")
     if key is not None and ("ResourceName" not in given or "*" in key.text or "?" in key.text):
-        raise MoreError(f"which checkpoints {show(key.text)} means is worked out by PowerShell", key.offset)
+        raise MoreError(f"searching for checkpoints that match {show(key.text)} {_NEEDS_SCRIPT}", key.offset)
     resource = named(_required(name, given, "ResourceName"), names.resources, "resource")
     if verb == "Add":
         return AddCheckpoints(resource, (_required(name, given, "RegistryCheckpoint").text,))
@@ -560,7 +569,7 @@ def _checkpoint(name: str, verb: str, given: Given, names: Names) -> Request:
 def _owners(name: str, verb: str, given: Given, names: Names) -> Request:
     """Possible owners of a resource, preferred owners of a group."""
     if ("Resource" in given) == ("Group" in given):
-        raise CommandError(f"{name} needs either -Resource or -Group; name one")
+        raise CommandError(f"{name} requires either -Resource or -Group")
     resource = named(given["Resource"], names.resources, "resource") if "Resource" in given else None
     group = named(given["Group"], names.groups, "group") if "Group" in given else None
     if verb == "Get":
@@ -569,7 +578,7 @@ def _owners(name: str, verb: str, given: Given, names: Names) -> Request:
     nodes = tuple(dict.fromkeys(named(each, names.nodes, "node") for each in _parts(word)))
     if resource is not None:
         if not nodes:
-            raise CommandError("a resource needs a possible owner; -Owners NODE1 would name one", word.offset)
+            raise CommandError("a resource must have at least one possible owner; add a node to -Owners", word.offset)
         return Reconfigure(SetPossibleOwners(resource, nodes))
     assert group is not None
     return Reconfigure(SetPreferredOwners(group, nodes))
@@ -596,10 +605,13 @@ def _expression(word: Word, names: Names) -> tuple[str, ...]:
     between = _DEPENDENCY.sub(" ", word.text).replace("(", " ").replace(")", " ").lower().split()
     if "or" in between:
         raise CommandError(
-            "'or' between dependencies is documented and not modelled; 'and' is", word.offset, Code.NOT_MODELLED
+            "'or' dependencies are not supported; only 'and' is simulated", word.offset, Code.NOT_MODELLED
         )
     if any(each != "and" for each in between) or (word.text.strip() and not found):
-        raise CommandError(f"{show(word.text)} is no dependency; '[RESOURCE] and [RESOURCE]' would be", word.offset)
+        raise CommandError(
+            f"expected a dependency expression such as '[RESOURCE] and [RESOURCE]', found {show(word.text)}",
+            word.offset,
+        )
     return tuple(dict.fromkeys(found))
 
 
@@ -620,19 +632,21 @@ def _event_log(given: Given, names: Names) -> ReadEventLog:
     """`Get-EventLog System -ComputerName NODE1,NODE2 -Newest 10`: the newest first, node by node."""
     log = _required("Get-EventLog", given, "LogName")
     if log.text.lower() != "system":
-        raise CommandError(f"nothing is logged in {show(log.text)} here; System has the cluster's events", log.offset)
+        raise CommandError(
+            f"event log {show(log.text)} is not simulated; cluster events are in the System log", log.offset
+        )
     nodes = tuple(named(each, names.nodes, "node") for each in _parts(given.get("ComputerName", Word("", 0))))
-    newest = number(given["Newest"], 1, 10**6, "a number of entries") if "Newest" in given else None
+    newest = number(given["Newest"], 1, 10**6, "-Newest") if "Newest" in given else None
     return ReadEventLog(nodes, newest)
 
 
 def _sorted(calls: Sequence[_Call], names: Names) -> ReadEventLog:
     """`Get-EventLog ... | Sort-Object TimeGenerated`: what a reader of several logs does."""
     if len(calls) != 2 or cmdlet(calls[0].name) != "Get-EventLog":
-        raise CommandError("Sort-Object sorts what Get-EventLog hands on; begin with that", calls[-1].name.offset)
+        raise CommandError("Sort-Object is supported here only after Get-EventLog", calls[-1].name.offset)
     by = _required("Sort-Object", _given(calls[1]), "Property")
     if by.text.lower() != "timegenerated":
-        raise CommandError(f"{show(by.text)} sorts nothing here; TimeGenerated would", by.offset)
+        raise CommandError(f"sorting by {show(by.text)} is not supported; sort by TimeGenerated", by.offset)
     return replace(_event_log(_given(calls[0]), names), by_time=True)
 
 
@@ -641,7 +655,9 @@ def _registry(name: str, given: Given, view: int, *, answered: bool) -> Request:
     path = given.get("LiteralPath") or _required(name, given, "Path")
     goal = target(path, view, powershell=True)
     if name in ("Copy-Item", "Move-Item", "Rename-Item") and not goal.key.names:
-        raise CommandError(f"{show(path.text)} is the root itself; HKLM:\\SOFTWARE\\... would be a key", path.offset)
+        raise CommandError(
+            f"{show(path.text)} is the registry root; expected a key such as HKLM:\\SOFTWARE\\...", path.offset
+        )
     match name:
         case "New-Item":
             if "Name" in given:
@@ -677,7 +693,7 @@ def _refuse_more(given: Given) -> None:
     for parameter, word in given.items():
         in_bytes = parameter == "Value" and kind == "binary" and word.bare and word.text[:1] not in ("[", "$")
         if any(mark in word.text for mark in _ODD) and not in_bytes:
-            raise MoreError(f"{show(word.text)} is worked out by PowerShell", word.offset)
+            raise MoreError(f"the argument {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
 
 
 _ODD = "*?[\"\t\n',$"
@@ -691,7 +707,7 @@ def _listing(goal: Target, listing: Listing, name: str | None = None, *, recurse
 def _new_item(given: Given, name: str) -> str:
     word = _required(name, given, "NewName")
     if "\\" in word.text or not word.text:
-        raise CommandError(f"{show(word.text)} is no name of a key; a name without backslashes would be", word.offset)
+        raise CommandError(f"-NewName must be a key name without backslashes, found {show(word.text)}", word.offset)
     return word.text
 
 
@@ -718,7 +734,7 @@ def _property(name: str, goal: Target, given: Given, view: int) -> Request:
 
 def _value_name(word: Word) -> str:
     if word.bare and "," in word.text:
-        raise CommandError(f"{show(word.text)} names several values; a command for each would do it", word.offset)
+        raise CommandError(f"{show(word.text)} lists several value names; use a separate command for each", word.offset)
     return "" if word.text.lower() == "(default)" else word.text
 
 
@@ -738,7 +754,7 @@ def _data(given: Given) -> Value:
     """The bytes that `-Value` and `-Type` say; without `-Type` a bare number is a DWord, else String."""
     word = given.get("Value", Word("", 0))
     if "Value" in given and is_converted(word.text):
-        raise MoreError(f"{show(word.text)} is converted by PowerShell; a plain number or text is not", word.offset)
+        raise MoreError(f"converting the value {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
     kind_word = given.get("Type") or given.get("PropertyType")
     if kind_word is None:
         if not (word.bare and word.text.isdecimal()):
@@ -746,7 +762,7 @@ def _data(given: Given) -> Value:
         whole = number(word, 0, 2**32 - 1, "a DWord")
         return Value.dword(whole) if whole < 2**31 else Value.qword(whole)  # the literal is an Int64 from there on
     if find(kind_word.text, ("None", "Unknown")):
-        raise MoreError(f"{show(kind_word.text)} is worked out by PowerShell", kind_word.offset)
+        raise MoreError(f"the type {show(kind_word.text)} {_NEEDS_SCRIPT}", kind_word.offset)
     found = find(kind_word.text, TYPES)
     if found is None:
         raise CommandError(f"unknown type {show(kind_word.text)}{hint(kind_word.text, TYPES)}", kind_word.offset)

@@ -76,7 +76,7 @@ Given = dict[str, Word]
 def parse(words: Sequence[Word], files: Files, view: int, *, answered: bool = True) -> Request:
     """What a line after `reg` asks for; `answered`: somebody says yes where it asks. Raises CommandError."""
     if not words:
-        raise CommandError("reg what" + hint("", SWITCHES))
+        raise CommandError("missing operation after 'reg'" + hint("", SWITCHES))
     if any(word.text in HELP for word in words[:2]):
         return Nothing(
             f"REG Operation [Parameter List]\n  Operation  [ {' | '.join((*SWITCHES, *UNMODELLED)).upper()} ]"
@@ -84,23 +84,23 @@ def parse(words: Sequence[Word], files: Files, view: int, *, answered: bool = Tr
     verb = words[0].text.lower()
     if verb in UNMODELLED:
         raise CommandError(
-            f"reg {verb} is documented and not modelled; 'reg import' or 'reg restore' would change a key",
+            f"'reg {verb}' is not supported; to change a key from a file, use 'reg import' or 'reg restore'",
             words[0].offset,
             Code.NOT_MODELLED,
         )
     if verb not in SWITCHES:
-        raise CommandError(f"unknown operation {show(words[0].text)} of reg{hint(verb, SWITCHES)}", words[0].offset)
+        raise CommandError(f"unknown reg operation {show(words[0].text)}{hint(verb, SWITCHES)}", words[0].offset)
     arguments, given = _sort(words[1:], verb)
     if "/reg:32" in given:
         view = 32
         if "/reg:64" in given:
-            raise CommandError("/reg:32 and /reg:64 exclude each other; leave one out", given["/reg:64"].offset)
+            raise CommandError("/reg:32 and /reg:64 cannot be used together", given["/reg:64"].offset)
     if verb == "import":
         return import_file(arguments[0], files, view)
     goal = target(arguments[0], view)
     if verb in LOCAL_ONLY and goal.node is not None:
         raise CommandError(
-            f"reg {verb} works on the local machine only; leave out \\\\{goal.node}\\", arguments[0].offset
+            f"'reg {verb}' works only on the local computer; remove \\\\{goal.node}\\ from the key", arguments[0].offset
         )
     match verb:
         case "add":
@@ -134,23 +134,23 @@ def _sort(words: Sequence[Word], verb: str) -> tuple[list[Word], Given]:
         elif switch not in known:
             raise CommandError(f"'reg {verb}' has no switch {show(word.text)}{hint(switch, known)}", word.offset)
         elif switch in given:
-            raise CommandError(f"{show(word.text)} stands twice; once is enough", word.offset)
+            raise CommandError(f"{show(word.text)} is specified more than once", word.offset)
         elif verb == "query" and switch == "/v" and _only_names(rest, known):
             given[NAMES_ONLY] = word
         elif known[switch]:
             if not rest:
-                raise CommandError(f"nothing follows {show(word.text)}; it takes a value", word.offset)
+                raise CommandError(f"missing value for {show(word.text)}", word.offset)
             given[switch] = rest.pop(0)
         else:
             given[switch] = word
     wanted = ARGUMENTS[verb]
     if len(arguments) < wanted:
-        raise CommandError(
-            f"'reg {verb}' needs {'a key' if verb != 'import' else 'a file'}; 'reg {verb} {_usage(verb)}'"
-        )
+        raise CommandError(f"missing argument; expected 'reg {verb} {_usage(verb)}'")
     if len(arguments) > wanted:
         extra = arguments[wanted]
-        raise CommandError(f"{show(extra.text)} is one word too many; quote what has blanks", extra.offset)
+        raise CommandError(
+            f"unexpected argument {show(extra.text)}; put quotes around values that contain spaces", extra.offset
+        )
     return arguments, given
 
 
@@ -173,7 +173,7 @@ def _name(given: Given) -> str | None:
     """The value that `/v` or `/ve` names; None where neither stands."""
     if "/ve" in given:
         if "/v" in given:
-            raise CommandError("/v and /ve exclude each other; leave one out", given["/ve"].offset)
+            raise CommandError("/v and /ve cannot be used together", given["/ve"].offset)
         return ""
     return given["/v"].text if "/v" in given else None
 
@@ -192,28 +192,33 @@ def data(kind: int, given: Word | None, separator: str = "\\0") -> Value:
     match kind:
         case Type.DWORD | Type.DWORD_BIG_ENDIAN:
             if given is None:
-                raise CommandError(f"{type_name(kind)} needs data; add /d and a number")
-            return Value(kind, Value.dword(number(word, 0, 2**32 - 1, "a REG_DWORD")).data)
+                raise CommandError(f"missing data for {type_name(kind)}; add /d and a number")
+            return Value(kind, Value.dword(number(word, 0, 2**32 - 1, "REG_DWORD data")).data)
         case Type.QWORD:
-            return Value.qword(0 if given is None else number(word, 0, 2**64 - 1, "a REG_QWORD"))
+            return Value.qword(0 if given is None else number(word, 0, 2**64 - 1, "REG_QWORD data"))
         case Type.SZ | Type.EXPAND_SZ | Type.LINK | Type.NONE:
             return Value(kind, (word.text + "\0").encode("utf-16-le", "surrogatepass"))
         case Type.MULTI_SZ:
             return Value.multi_sz(_texts(word, separator))
     if re.fullmatch("[0-9a-fA-F]*", word.text) is None:
-        raise CommandError(f"{show(word.text)} are no bytes in hex; 0102ff would be", word.offset)
+        raise CommandError(
+            f"binary data must be hexadecimal digits such as 0102ff, found {show(word.text)}", word.offset
+        )
     return Value(kind, bytes.fromhex(word.text if len(word.text) % 2 == 0 else "0" + word.text))
 
 
 def _texts(word: Word, separator: str) -> list[str]:
     """The texts between separators; one separator may stand at the end. Raises CommandError for an empty text."""
     if len(separator) != 1 and separator != "\\0":
-        raise CommandError(f"the separator {show(separator)} is not one character long", word.offset)
+        raise CommandError(f"the /s separator must be a single character, found {show(separator)}", word.offset)
     texts = word.text.removesuffix(separator).split(separator)
     if texts == [""]:
         return []
     if "" in texts:
-        raise CommandError(f"a REG_MULTI_SZ cannot contain the text '' as {show(word.text)} does", word.offset)
+        raise CommandError(
+            f"REG_MULTI_SZ data cannot contain an empty string; remove the extra separator from {show(word.text)}",
+            word.offset,
+        )
     return texts
 
 
@@ -226,11 +231,11 @@ def _query(goal: Target, given: Given) -> Request:
     separator = given["/se"].text if "/se" in given else "\\0"
     if len(separator) != 1 and separator != "\\0":
         raise CommandError(
-            f"the separator {show(separator)} is not one character long; '/se ,' would be", given["/se"].offset
+            f"the /se separator must be a single character, found {show(separator)}", given["/se"].offset
         )
     if "/k" in given and "/d" in given:
         raise CommandError(
-            "/k and /d exclude each other; leave both out to search keys, names and data", given["/k"].offset
+            "/k and /d cannot be used together; omit both to search keys, names and data", given["/k"].offset
         )
     name = _name(given)
     search = None
@@ -264,10 +269,10 @@ def _compare(goal: Target, other: Word, given: Given, view: int) -> Request:
     r"""`reg compare`: the second key may be a machine alone, which means the first one's path there."""
     shown = [each for each in Show if each.value in given]
     if len(shown) > 1:
-        raise CommandError(f"{shown[0]} and {shown[1]} exclude each other; leave one out", given[shown[1]].offset)
+        raise CommandError(f"{shown[0]} and {shown[1]} cannot be used together", given[shown[1]].offset)
     name = _name(given)
     if name is not None and "/s" in given:
-        raise CommandError("/s does not go with a single value; leave one out", given["/s"].offset)
+        raise CommandError("/s cannot be used with /v or /ve", given["/s"].offset)
     machine = other.text.startswith("\\\\") and "\\" not in other.text[2:].rstrip("\\")
     second = Target(goal.key, other.text.strip("\\")) if machine else target(other, view)
     return CompareKeys(goal, second, name, "/s" in given, shown[0] if shown else Show.DIFFERENCES)
@@ -276,7 +281,7 @@ def _compare(goal: Target, other: Word, given: Given, view: int) -> Request:
 def _delete(goal: Target, given: Given) -> Request:
     if "/va" in given:
         if "/v" in given or "/ve" in given:
-            raise CommandError("/va excludes /v and /ve; leave one out", given["/va"].offset)
+            raise CommandError("/va cannot be used with /v or /ve", given["/va"].offset)
         return DeleteValues(goal)
     name = _name(given)
     return DeleteKey(goal) if name is None else DeleteValue(goal, name)

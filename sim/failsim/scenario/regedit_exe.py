@@ -23,7 +23,7 @@ def parse(words: Sequence[Word], files: Files, view: int) -> Request:
     if exports and len(rest) == 2:
         return ExportKey(target(rest[1], view), rest[0].text, overwrite=True)
     if exports or len(rest) > 1:
-        raise CommandError("'regedit /e FILE KEY' exports a key, 'regedit /s FILE' imports a file", words[0].offset)
+        raise CommandError("expected 'regedit /e FILE KEY' (export) or 'regedit /s FILE' (import)", words[0].offset)
     if not rest:
-        raise CommandError("regedit alone opens a window; 'reg add' makes the change that is made there")
+        raise CommandError("interactive regedit cannot be simulated; write the change as a 'reg add' command")
     return import_file(rest[0], files, view)

@@ -48,7 +48,9 @@ __all__ = ["RUNBOOK_FILE", "SURVIVES", "Line", "Runbook", "as_text", "parse_pace
 SURVIVES = tuple(fate for fate in Fate if fate.survives)
 """A released name; use `Fate.survives`."""
 
-RUNBOOK_FILE = Kind("a runbook is a text of commands", (".txt", ".cmd", ".bat", ".ps1", ".psm1"))
+RUNBOOK_FILE = Kind(
+    "a procedure is a text file that contains a script or ticket", (".txt", ".cmd", ".bat", ".ps1", ".psm1")
+)
 
 NO_INPUTS = Inputs()
 
@@ -63,7 +65,7 @@ def parse_pace(text: str) -> Span:
     if not dash:
         return parse_time(low)
     if parse_time(low) > parse_time(high):
-        raise ValueError("the window ends before it begins; put the shorter time first")
+        raise ValueError("the range ends before it starts; put the shorter time first, as in 5s-10min")
     return Window(parse_time(low), parse_time(high))
 
 
@@ -107,7 +109,9 @@ class Runbook:
             elif not pasted or begins_a_command(line):
                 self._read(line, self._nodes[-1])
         if not self.lines:
-            raise ScenarioError(file, 1, 1, "has no command; 'reg add HKLM\\SOFTWARE\\... /f' on a line would be one")
+            raise ScenarioError(
+                file, 1, 1, "no commands found; expected lines such as 'reg add HKLM\\SOFTWARE\\... /f'"
+            )
 
     def scenario(self, *, failing: str | None = None) -> Scenario:
         """The scenario. `failing`: the node that loses power afterwards."""
@@ -213,7 +217,7 @@ class Runbook:
         """Let so much time pass before what follows. Raises ScenarioError."""
         self._passed = self._passed[0] + low, self._passed[1] + high
         if self._passed[1] + self._pace[1] > LONGEST:
-            raise self._source.fail(command, "a hundred years pass before what follows; a run is shorter")
+            raise self._source.fail(command, "the delays add up to more than 100 years; shorten them")
 
     def _named(self, line: Typed, start: int, end: int) -> tuple[str, ...]:
         """The nodes that are named there, between commas. Raises ScenarioError."""

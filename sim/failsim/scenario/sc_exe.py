@@ -43,12 +43,12 @@ def parse(words: Sequence[Word], names: Names) -> Request:
     if verb.text.lower() not in known:
         raise CommandError(f"unknown command {show('sc ' + verb.text)}{hint(verb.text, known)}", verb.offset)
     if not rest:
-        raise CommandError(f"'sc {verb.text}' needs a service", verb.offset)
+        raise CommandError(f"missing service name after 'sc {verb.text}'", verb.offset)
     if verb.text.lower() == "config":
         return _config(rest[0], rest[1:], node)
     if verb.text.lower() in UNMODELLED:
-        right = "start, stop, query and 'config SERVICE start= demand' are"
-        raise CommandError(f"'sc {verb.text}' is documented and not modelled; {right}", verb.offset, Code.NOT_MODELLED)
+        right = "use start, stop, query or config"
+        raise CommandError(f"'sc {verb.text}' is not supported; {right}", verb.offset, Code.NOT_MODELLED)
     request = on_service(VERBS[verb.text.lower()], rest[0], names)
     return replace(request, node=node, wait=None) if isinstance(request, OnNode) else replace(request, node=node)
 
@@ -58,7 +58,9 @@ def _config(service: Word, options: Sequence[Word], node: str | None) -> Request
     text = " ".join(option.text for option in options)
     name, _, value = text.partition("=")
     if name.strip().lower() != "start":
-        raise CommandError("'sc config SERVICE start= demand' is modelled, and no other setting", service.offset)
+        raise CommandError(
+            "'sc config' is supported only for the start type, as in 'sc config SERVICE start= demand'", service.offset
+        )
     kind = find(value.strip(), START)
     if kind is None:
         raise CommandError(f"unknown start type {show(value.strip())}{hint(value, START)}", options[0].offset)

@@ -53,13 +53,17 @@ def procedure(
     """
     text, first = text_of(data, file, cluster.code_page), cluster.cluster.nodes[0]
     if not text.strip():
-        raise ScenarioError(file, 1, 1, "the file is empty; check that it was saved, and that no '>' overwrote it")
+        raise ScenarioError(
+            file, 1, 1, "the file is empty; check that it was saved and not overwritten by a '>' redirect"
+        )
     around = Surroundings(names_of(cluster.cluster), on or first, {}, cluster.machines[first], inputs=inputs)
     detected = detect(text, file, around)
     if detected.is_file:
         return Scripted(text, file, cluster, detected.form, on=on, pace=pace, inputs=inputs)
     if re.search(r"^scenario:\s", text, re.MULTILINE):
-        raise ScenarioError(file, 1, 1, "is a scenario, which 'failsim run' runs; a runbook is a text of commands")
+        raise ScenarioError(
+            file, 1, 1, "this file is a scenario, not a script or ticket; use 'failsim run' for scenarios"
+        )
     typed = AFTERWARDS if pace is None else pace
     if detected.form is Form.COMMANDS:
         check_fit(inputs, None, around)

@@ -95,18 +95,18 @@ def _display_name(service: str) -> str:
 def doubt_about(name: str, matches: Callable[[str], object], names: Names, *, display: bool) -> str:
     """Why a name or pattern may also mean a service that matters to the cluster; empty: it certainly does not."""
     if any(map(matches, _NEEDED_BY_CLUSTER)):
-        return "the cluster service may depend on it"
+        return "the Cluster service may depend on this service"
     plain = service_name(name)
     if plain in OF_WINDOWS.values():
         return ""
     for resource in (each for each, known in names.running.items() if not known):
-        return f"the service name of resource {show(resource)} is not known; set ServiceName in its properties"
+        return f"the service name of resource {show(resource)} is unknown; set ServiceName in its properties"
     for service, resource in names.services.items():
         if resource not in names.running or _is_well_known(service) or _is_well_known(name):
             continue
         similar = any(plain in each.lower() or each.lower() in plain for each in (service, resource, *names.groups))
         if display or (not has_wildcards(name) and (" " in name or similar)):
-            return f"the display name of {show(service)} is not known; use the service name"
+            return f"the display name of {show(service)} is unknown; use the service name"
     return ""
 
 

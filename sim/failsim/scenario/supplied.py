@@ -54,9 +54,9 @@ def supplied(
 ) -> Inputs:
     """The inputs, as far as they can be validated without the procedure. Raises InputError."""
     if isinstance(arguments, str):
-        raise InputError("arguments", f"{quoted(arguments)}: must be a list of words, such as ['-Port', '8080']")
+        raise InputError("arguments", f"{quoted(arguments)}: must be a list of strings, such as ['-Port', '8080']")
     if call is not None and not call.strip():
-        raise InputError("call", "is empty; give a command, such as 'Set-Port -Port 8080'")
+        raise InputError("call", "is empty; specify a command, such as 'Set-Port -Port 8080'")
     names = (harmless,) if isinstance(harmless, str) else tuple(dict.fromkeys(harmless))
     inputs = Inputs(
         tuple(map(str, arguments)),
@@ -67,7 +67,7 @@ def supplied(
     for key, value in as_keys(inputs).items():
         texts = [value] if isinstance(value, str) else [*value, *(value.values() if isinstance(value, dict) else ())]
         if re.search("[\ud800-\udfff]", "".join(texts)):  # bytes that Python could not decode (PEP 383)
-            raise InputError(key, "has bytes that are not valid text; check the encoding of the terminal")
+            raise InputError(key, "contains bytes that are not valid text; check the terminal's encoding")
     return inputs
 
 
@@ -75,19 +75,21 @@ def _variable(name: str) -> str:
     if not name or re.search(r"[=%$:]|^\s|\s$", name):
         raise InputError("env", f"{quoted(name)}: not a variable name; write the name alone, as in PORT=8080")
     if name.lower() == "computername":
-        raise InputError("env", f"{quoted(name)}: is the node that runs the script; choose that node with 'on'")
+        raise InputError(
+            "env", f"{quoted(name)}: always set to the node that runs the script; choose that node with 'on'"
+        )
     return name.lower()
 
 
 def _declared(command: str) -> str:
     name = PureWindowsPath(command.strip().strip('"'))
     if not name.name or _NOT_A_NAME.search(command) or " " in (name.suffix or name.name):
-        raise InputError("harmless", f"{quoted(command)}: give one command name, without arguments or wildcards")
+        raise InputError("harmless", f"{quoted(command)}: specify one command name, without arguments or wildcards")
     if is_modelled_change(command.strip()):
         raise InputError(
             "harmless",
             f"{quoted(command)}: failsim simulates the changes that this command makes, so it cannot be skipped; "
-            "for a single use that is not supported, put the comment 'failsim: harmless' above the line",
+            "to skip one unsupported line, put the comment 'failsim: harmless' above it",
         )
     return command.strip()
 
@@ -97,11 +99,11 @@ def check_fit(inputs: Inputs, shell: str | None, surroundings: Surroundings) -> 
     kind = _KINDS.get(shell or "", "a list of commands")
     if inputs.arguments and shell not in ("powershell", "cmd"):
         given = quoted(" ".join(inputs.arguments))
-        raise InputError("arguments", f"{given}: only a .ps1, .cmd or .bat script takes arguments, and this is {kind}")
+        raise InputError("arguments", f"{given}: only a .ps1, .cmd or .bat script takes arguments, but this is {kind}")
     if not inputs.call:
         return
     if shell != "powershell":
-        raise InputError("call", f"{quoted(inputs.call)}: only a PowerShell script has functions, and this is {kind}")
+        raise InputError("call", f"{quoted(inputs.call)}: only a PowerShell script has functions, but this is {kind}")
     try:
         start(shell, inputs.call, Surroundings(surroundings.names, surroundings.node))
     except SyntaxProblem as problem:

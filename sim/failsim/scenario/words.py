@@ -140,14 +140,16 @@ def split(text: str, *, carets: bool = False) -> list[Word]:
             elif char == '"':
                 quote, bare = char, False
             elif char in TYPOGRAPHIC and built[-1:] in ("", ":", "=", ",", "("):
-                raise CommandError(f"{char} is a word processor's; type {TYPOGRAPHIC[char]}", at)
+                raise CommandError(
+                    f"typographic character {char} is not allowed; replace it with {TYPOGRAPHIC[char]}", at
+                )
             elif char == "\u00a0":
-                raise CommandError("a no-break space (U+00A0), as web pages have them; type a plain blank", at)
+                raise CommandError("found a no-break space (U+00A0); replace it with a normal space", at)
             else:
                 built += char
             at += 1
         if quote and text.count('"') % 2:
-            raise CommandError(f"a quote ({quote}) is never closed; close it", start)
+            raise CommandError(f"missing closing quote ({quote})", start)
         words.append(Word(built, start, bare))
     return words
 
@@ -217,7 +219,9 @@ def target(word: Word, view: int, *, powershell: bool = False) -> Target:
                 break
         else:
             if not text.upper().startswith("HKLM:"):
-                raise CommandError(f"{show(word.text)} is no registry path; HKLM:\\... would be", word.offset)
+                raise CommandError(
+                    f"{show(word.text)} is not a supported registry path; it must start with HKLM:\\", word.offset
+                )
             text = "HKLM" + text[5:].replace("/", "\\")
     elif text.startswith("\\\\"):
         node, _, text = text[2:].partition("\\")
@@ -227,14 +231,16 @@ def target(word: Word, view: int, *, powershell: bool = False) -> Target:
     except ValueError:
         right = "HKLM:\\SOFTWARE\\..." if powershell else "HKLM\\SOFTWARE\\..."
         if text.startswith("'"):
-            problem = f'{text} has single quotes, which group nothing here; "{right}" would be the key'
+            problem = f'single quotes are not supported around the key {text}; use double quotes, as in "{right}"'
             raise CommandError(problem, word.offset) from None
         if _OTHER_ROOT.match(text):
-            wrong = "is no key below HKEY_LOCAL_MACHINE, and no checkpoint holds another"
-            problem = f"{show(word.text)} {wrong}; {right} would be"
+            problem = (
+                f"{show(word.text)} is outside HKEY_LOCAL_MACHINE, so it cannot be checkpointed; "
+                f"use a key such as {right}"
+            )
             raise CommandError(problem, word.offset, Code.OTHER_HIVE) from None
         raise CommandError(
-            f"{show(word.text)} is no key below HKEY_LOCAL_MACHINE; {right} would be", word.offset
+            f"{show(word.text)} is not a key under HKEY_LOCAL_MACHINE; expected a key such as {right}", word.offset
         ) from None
     return Target(physical(key, view), node)
 
@@ -246,8 +252,8 @@ def number(word: Word, low: int, high: int, what: str) -> int:
         value = int(text.replace("_", "?"), 16 if text.lower().startswith("0x") else 10)  # Python allows 1_0
     except ValueError:
         raise CommandError(
-            f"{show(text)} is no number for {what}; decimal or 0x digits would be", word.offset
+            f"{what} must be a decimal or hexadecimal (0x) number, found {show(text)}", word.offset
         ) from None
     if not low <= value <= high:
-        raise CommandError(f"{show(text)} does not fit {what}; {low} to {high} would", word.offset)
+        raise CommandError(f"{what} must be between {low} and {high}, found {show(text)}", word.offset)
     return value

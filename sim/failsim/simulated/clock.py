@@ -145,8 +145,8 @@ class Clock:
         self._at_once = self._at_once + 1 if self.now == before else 0
         if self._at_once > AT_ONCE:
             raise RunError(
-                f"time stands still at {format_time(before)}: something that takes no time happens again and again; "
-                "a timer or RestartDelay that is not 0 would end it"
+                f"the simulation is stuck at {format_time(before)} in a loop of events that take no time; "
+                "set the timers and RestartDelay to more than 0"
             )
         self.drain()
         return True

@@ -120,9 +120,9 @@ class _Doubts:
             line = min(filter(near.__contains__, others[there]), key=lambda at: abs(at - edit.line), default=None)
             if line is not None:
                 here = there if there in self.names.nodes else "the active node"
-                cure = f"make a remark of line {line}" if edit.nodes else f"write 'On {here}:' before it"
-                why = f"whether that is typed on {here} is not known, as line {line} says '{others[there][line]}'"
-                yield Left(edit.line, edit.text.strip(), f"{why}; if it is, {cure}")
+                cure = f"put // before line {line}" if edit.nodes else f"write 'On {here}:' before it"
+                why = f"it is unclear whether this runs on {here}, because line {line} says '{others[there][line]}'"
+                yield Left(edit.line, edit.text.strip(), f"{why}; if it does, {cure}")
 
     def _near(self, edit: Instruction, there: str) -> Collection[int]:
         """The lines that may take back where an edit is typed: those from where that is said to the next command.
@@ -227,7 +227,7 @@ class _Doubts:
         return None if any(each and each.groups() == ("1", "") for each in between) else now[1] + now[2]
 
     def _turned(self, line: int, word: str) -> Left:
-        why = f"by '{word.strip()}', the steps may be done in another order; write them one after the other"
+        why = f"'{word.strip()}' suggests that the steps run in a different order; list them in the order they run"
         return Left(line, self.page.step(line - 1), why)
 
 

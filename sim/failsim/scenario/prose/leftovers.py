@@ -22,12 +22,12 @@ SETTLE_SENTENCE = (
 )
 """The remedy for a sentence that was not understood."""
 
-_RESEMBLES = "resembles a changing command, but the line was not understood"
-_RETYPE = "correct its spelling and use plain hyphens; if it is not to be run, put // before it"
-_OUTPUT = "this output of a changing command is not recognized, so the command may have failed"
+_RESEMBLES = "looks like a command that makes a change, but the line was not understood"
+_RETYPE = "correct its spelling and use plain hyphens; if it should not run, put // before it"
+_OUTPUT = "this pasted output is not recognized, so the command above it may have failed"
 _DELETE = "if the command succeeded, delete the output or put // before it"
 _ROLLBACK = "the commands below it may be a rollback plan, but they were analyzed as part of the change"
-_HEAD_IT = "head a rollback plan with 'Rollback:'; otherwise put // before this line"
+_HEAD_IT = "start a rollback plan with the heading 'Rollback:'; otherwise put // before this line"
 
 _UNDOES = re.compile(
     r"\b(?:roll(?:ing)?[- ]?(?:it\s+)?back|back(?:ing)?[- ]?out|fall[- ]?back|undo(?:ing)?|revert(?:ing)?|reversal)\b",

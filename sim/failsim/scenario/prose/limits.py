@@ -8,7 +8,7 @@ LONGEST_LINE = 32_767
 """The longest command line that Windows can start (CreateProcess, `lpCommandLine`)."""
 LONGEST_PARAGRAPH, LONGEST_WORD, LONGEST_GAP = 4_000, 1_000, 100
 
-_NEXT_STEP = "shorten it, or put its command on a line of its own"
+_NEXT_STEP = "shorten it, or put its command on a separate line"
 LINE_TOO_LONG = f"the line has more than {LONGEST_LINE:,} characters and is not analyzed; put it in a script file"
 
 _GAP_OR_QUOTED = re.compile(rf"""("[^"]*"|'[^']*'|\u201c[^\u201c\u201d]*\u201d)|(\s{{{LONGEST_GAP}}})\s+""")
@@ -26,7 +26,7 @@ def too_long(text: str) -> str:
     elif any(len(word) > LONGEST_WORD for word in text.split()):
         found = f"a word of more than {LONGEST_WORD:,} characters"
     elif re.search(rf"\s{{{LONGEST_GAP + 1}}}", text.strip()):
-        found = f"more than {LONGEST_GAP} blanks in a row"
+        found = f"more than {LONGEST_GAP} spaces in a row"
     else:
         return ""
     return f"the paragraph has {found} and is not analyzed; {_NEXT_STEP}"

@@ -42,8 +42,8 @@ EDITS = re.compile(
 """What edits the registry of the machine where it is typed, also behind a pipe, a condition or `cmd /c`."""
 
 _WHERE = {
-    ANY: "on which node that is typed is not known",
-    OUTSIDE: "it is typed on a machine that is no node of this cluster",
+    ANY: "the ticket does not say which node this command runs on",
+    OUTSIDE: "this command runs on a computer that is not a node of this cluster",
 }
 _PLACEHOLDER = re.compile(r"\{\{[^{}]*\}\}|(?<=[\\\s\"=])<[A-Za-z][\w -]*>|\[(?:YOUR|INSERT)[^\]]*\]")
 """What somebody has to replace before it can be typed."""
@@ -60,10 +60,10 @@ _NUMBER = re.compile(
 
 _HEXADECIMAL = re.compile(r"(?<!=)\b(?:hex|hexadecimal|base[ -]16)\b", re.IGNORECASE)
 
-OTHER_CASE = "[for another case: not run]"
+OTHER_CASE = "[contingency step: skipped]"
 """What stands behind the heading, the condition and the commands of a plan for a failure."""
 
-UNSURE = "whether the command is to be typed is not known"
+UNSURE = "it is unclear whether this command is meant to be run"
 
 
 class Reading(NamedTuple):
@@ -142,7 +142,14 @@ class Notes:
         if self.not_run is None:
             self.hear(text)
         if self.not_run is None and blank is not None:
-            self.out.append(Left(at + 1, text.strip(), f"what stands for {blank[0]} is not known", self.given))
+            self.out.append(
+                Left(
+                    at + 1,
+                    text.strip(),
+                    f"the placeholder {blank[0]} has no value; replace it with the real value",
+                    self.given,
+                )
+            )
         elif self.not_run is None and text.strip():
             where = self.where if nodes is None else nodes
             if where in ((ANY,), (OUTSIDE,)) and EDITS.match(text):
@@ -150,14 +157,18 @@ class Notes:
                 if where == (OUTSIDE,):
                     return
             elif EDITS.match(text) and not set(where) <= set(self.names.nodes) and self.has_moved(at):
-                self.leave(at, "the role has moved since its node was named: on which that is typed is not known")
+                self.leave(
+                    at,
+                    "it is unclear which node this runs on, because the role moved after the ticket named the "
+                    "active or passive node",
+                )
             self.out.append(Instruction(at + 1, text.rstrip(), where, powershell, self.given))
 
     def take_edit(self, at: int, command: str) -> None:
         """Take an edit that is described in words, unless its number may be hexadecimal."""
         number = _NUMBER.search(command)
         if number is not None and self.not_run is None and _may_be_hexadecimal(number[1], self.page, at):
-            self.leave(at, "the number may be hexadecimal; write it with 0x before it, or with (decimal) after it")
+            self.leave(at, "the number may be hexadecimal; write 0x before it or (decimal) after it")
         else:
             self.take(at, command, powershell=True)
 
@@ -177,7 +188,7 @@ class Notes:
     def doubt(self, at: int, text: str, behind: str) -> None:
         """Take what is not run, which may be talk."""
         if self.editing and _SETS.fullmatch(text):
-            self.leave(at, "whether that is set or only said is not known")
+            self.leave(at, "it is unclear whether this line sets the value or only describes it")
         elif re.search(r"\w", text) and not only_says_where(text, self.names):
             self.out.append(
                 Said(

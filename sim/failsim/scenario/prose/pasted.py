@@ -58,7 +58,9 @@ class Pasted:
         if unknown is not None and isinstance(changed, Instruction) and changed.text.startswith(unknown["name"]):
             self.notes.out.pop()
         elif terminal.refused(line) and isinstance(changed, Instruction) and changes(changed.text):
-            self.notes.out.append(Left(changed.line, changed.text, f"it was refused when it was typed: {line}"))
+            self.notes.out.append(
+                Left(changed.line, changed.text, f"the pasted output shows that this command failed: {line}")
+            )
         for row, thing, state, owner in terminal.states(self.page.lines, at, self.names):
             text = " ".join(self.page.at(row).split())
             self.notes.out.append(Claim(row + 1, text, NO_COMMAND, thing=thing, state=state, node=owner))

@@ -72,14 +72,22 @@ class Placing:
                 tuple(node for node in self.names.nodes if node not in self.notes.where) if self.notes.where else nodes
             )
         if not nodes and _AGAIN.match(sentence) and self.notes.out:
-            self.notes.leave(self.notes.at, "what is the same in it is not known")
+            self.notes.leave(
+                self.notes.at, "this line repeats earlier steps, but it is unclear which ones or on which node"
+            )
         if nodes and repeats and _OTHERWISE.search(sentence):
-            self.notes.leave(self.notes.at, "what is different there is not known")
+            self.notes.leave(
+                self.notes.at,
+                "this line repeats steps with a difference that could not be analyzed; "
+                "write out the steps for that node",
+            )
             return True
         if nodes and repeats and plain(tokens(sentence, self.names)):
             self.again(sentence, nodes)
         elif nodes and repeats:
-            self.notes.leave(self.notes.at, "when it is done again is not known")
+            self.notes.leave(
+                self.notes.at, "it is unclear when the steps are repeated; write out the steps for each node"
+            )
             return True
         elif self.only_concerns(sentence, nodes):
             nodes = (ANY,)
@@ -103,7 +111,7 @@ class Placing:
         elif done:
             done = [each for each in done if each.nodes == done[-1].nodes]
         if not done:
-            self.notes.leave(self.notes.at, "what is done again is not known")
+            self.notes.leave(self.notes.at, "it is unclear which steps this line repeats; write them out")
         for each in done:
             named = [name for name in self.names.nodes if re.search(rf"\\\\{re.escape(name)}\b", each.text)]
             if len(named) == len(nodes) == 1:  # `shutdown /m \\DB1`

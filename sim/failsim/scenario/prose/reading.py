@@ -123,7 +123,9 @@ class _Reader:
         self.notes.out += (Left(at + 1, text, LINE_TOO_LONG) for at, text in self.page.overlong.items())
         for file, line in self.files.items():
             if not any(file in each.text.lower() for each in self.notes.out if isinstance(each, Instruction)):
-                self.notes.out.append(Left(line, file, "whether this file is imported, and where, is not known"))
+                self.notes.out.append(
+                    Left(line, file, "the ticket mentions this file but does not say whether or where it is imported")
+                )
         return self.notes.settled()
 
     def fence(self, at: int, opens: re.Match[str]) -> int:
@@ -200,12 +202,16 @@ class _Reader:
         before, now = self.clock, self.page.clock(at)
         self.clock = before if now is None else now
         if before is not None and now is not None and 0 < before - now < _HALF_A_DAY:
-            self.notes.leave(at, "by its time, it is done before what stands above it")
+            self.notes.leave(
+                at, "this step has an earlier time than the step above it; list the steps in the order they run"
+            )
         numbered = _NUMBERED.match(self.page.lines[at])
         if numbered is not None and self.notes.not_run is None:
             number, above = int(numbered[2]), self.numbers.setdefault(numbered[1], [])
             if number not in above and number + 1 in above:
-                self.notes.leave(at, "by its number, it is done before what stands above it")
+                self.notes.leave(
+                    at, "this step has a lower number than a step above it; list the steps in the order they run"
+                )
             above.append(number)
 
     def paragraph(self, at: int, text: str, *, marked: bool) -> int:
@@ -214,7 +220,7 @@ class _Reader:
         if self.is_too_long(at, text):
             return after
         if self.notes.not_run is None and self.trails(at, text):
-            self.notes.leave(at, "whether that is said of the command above it is not known")
+            self.notes.leave(at, "it is unclear whether this sentence applies to the command above it")
         self.sentences.sentence(at, text, marked=marked)
         return after
 

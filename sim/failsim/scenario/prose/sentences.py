@@ -166,7 +166,7 @@ class Sentences:
             self.notes.spare(at, plain)
             return
         if _OPTION.match(plain):
-            self.notes.leave(at, "which of the ways is taken is not known")
+            self.notes.leave(at, "the ticket offers alternatives, and it is unclear which one is used")
             return
         below = self.page.is_marked_heading(at) and at < self.plan_end
         heads = self.page.is_heading(at) or _THE_CHANGE.match(plain) is not None
@@ -207,13 +207,17 @@ class Sentences:
             return UNSURE
         codes = (code for code in CODE.finditer(text) if changing(code[1]))
         turned = any(_SOONER.fullmatch(text, one.end(), other.start()) for one, other in pairwise(codes))
-        return "in which order its commands are typed is not known" if turned else ""
+        return "the order of the commands in this sentence is unclear" if turned else ""
 
     def heading(self, at: int, text: str) -> None:
         """Name a part that is to be done before those above it."""
         late = _BEFOREHAND.match(text) and changing(self.notes.every)
         if late and any(map(changing, self.page.lines[at : self.page.end_of(at)])):
-            self.notes.leave(at, "by its heading, it is done before what stands above it")
+            self.notes.leave(
+                at,
+                "this heading suggests that its steps run before the steps above it; "
+                "list the steps in the order they run",
+            )
 
     def begins_a_plan(self, at: int, text: str) -> bool:
         """Take the heading of what nobody follows while all goes well; false: it is none."""

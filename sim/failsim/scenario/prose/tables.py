@@ -78,7 +78,7 @@ class Tables:
                 Left(
                     at + 1,
                     self.page.step(at),
-                    "which cell is the value and which its new data is not known",
+                    "it is unclear which table cell is the value name and which is the new data",
                     self.notes.given,
                 )
             )
