@@ -1,6 +1,7 @@
 """The documentation does not lie: its commands print what it shows, its scenarios and its Python run.
 
 A page is worked through as by a reader: "Save this as `NAME`" keeps the block that follows, for the commands after it.
+A console block is one command and its complete output, except where a line "..." replaces omitted lines.
 """
 
 from __future__ import annotations
@@ -8,6 +9,7 @@ from __future__ import annotations
 import os
 import re
 import runpy
+import shlex
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -22,8 +24,7 @@ from failsim.scenario.model import FaultKind
 from tests.library import ROOT
 
 DOCS = ROOT / "sim" / "docs"
-PAGES = sorted(page for folder in ("tutorial", "how-to", "explanation") for page in (DOCS / folder).glob("*.md"))
-PAGES += [DOCS / "reference" / "python.md", DOCS / "reference" / "runs.md"]
+PAGES = sorted(DOCS.rglob("*.md"))
 
 SLOW = {"hypothesis"}
 """Pages whose commands take many seconds."""
@@ -71,14 +72,31 @@ def run(command: list[str], folder: Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=folder, env=variables, capture_output=True, encoding="utf-8", check=False)
 
 
+def output_of(command: str, folder: Path) -> str:
+    """Standard output and then standard error of a documented command, without trailing spaces."""
+    done = run([sys.executable, "-m", *shlex.split(command.replace("\\", "\\\\"))], folder)
+    return "".join(f"{line.rstrip()}\n" for line in (done.stdout + done.stderr).splitlines())
+
+
+def matches(shown: str, printed: str) -> bool:
+    """Whether the output is as shown. A line "..." matches any number of lines."""
+    pattern = "".join(r"(?:.*\n)*?" if line == "..." else re.escape(f"{line}\n") for line in shown.splitlines())
+    return re.fullmatch(rf"\n*{pattern}\n*", printed) is not None
+
+
+@pytest.mark.parametrize(
+    ("shown", "expected"),
+    [("a\nb\nc\n", True), ("...\nb\n...\n", True), ("a\nb\n", False), ("b\n...\n", False), ("...\nc\n...\na\n", False)],
+)
+def test_an_example_must_keep_the_order_and_mark_what_it_omits(shown: str, expected: bool) -> None:
+    assert matches(shown, "a\nb\nc\n") is expected
+
+
 @pytest.mark.parametrize(("page", "number"), of_language("console"))
 def test_a_command_prints_what_the_page_shows(page: Path, number: int, tmp_path: Path) -> None:
     command, shown = typed(page, number, tmp_path)
-    tool, *words = command.split()
-    done = run([sys.executable, "-m", tool, *words], tmp_path)
-    printed = "\n".join(line.rstrip() for line in (done.stdout + done.stderr).splitlines())
-    for part in shown.split("...\n"):
-        assert part.rstrip() in printed
+    printed = output_of(command, tmp_path)
+    assert matches(shown, printed), printed
 
 
 @pytest.mark.parametrize(("page", "number"), of_language("yaml"))
