@@ -39,13 +39,13 @@ def pages() -> dict[Path, str]:
 
 
 KNOWN = (
-    (schema.AFTER, "a time, or `+5s`: so long after the step before"),
-    (schema.WHEN, "a window: `{between: [10s, 40s]}`, `{between: [+5s, +10min]}`"),
-    (schema.KEY["properties"]["volatile"], "`true`: the key is volatile"),
-    (schema.SPAN, "a time, or a window: `{between: [1s, 5s]}`"),
-    (schema.VALUE, "data of the registry"),
-    (schema.OR_ABSENT, "data of the registry, or null: absent"),
-    (schema.ALLOWED, "a number, a text, a list of them, null, or `{between: [1, 9]}`"),
+    (schema.AFTER, "time (`10s`) or delay after the previous step (`+5s`)"),
+    (schema.WHEN, "time range (`{between: [10s, 40s]}`, `{between: [+5s, +10min]}`)"),
+    (schema.KEY["properties"]["volatile"], "`true` for a volatile key"),
+    (schema.SPAN, "time or time range (`{between: [1s, 5s]}`)"),
+    (schema.VALUE, "registry data"),
+    (schema.OR_ABSENT, "registry data, or `null` for a missing value"),
+    (schema.ALLOWED, "number, string, list of these, `null` or `{between: [1, 9]}`"),
 )
 """What stands in many places, in words."""
 
@@ -53,12 +53,17 @@ KNOWN = (
 def language() -> str:
     """Every key of a scenario, from the schema that the loader checks with."""
     lines = [
-        "# The scenario language",
+        "# Scenario keys",
         "",
-        "Made from the JSON Schema that `failsim schema` prints and the loader checks with. Save that schema beside "
-        "your scenarios and name it in your editor to get completion and errors while you type.",
+        "This page lists every key of a scenario file. For a complete example, see [how a scenario runs](runs.md).",
         "",
-        "| key | what it takes | meaning |",
+        "In the table, `NAME` is a name that you choose, and `[]` is an item of a list. A time is written as `250ms`, "
+        "`10s`, `2min`, `1h`, `3d` or `1min30s`.",
+        "",
+        "The table is generated from the JSON Schema that failsim validates scenarios with. For completion and error "
+        "checking in your editor, save the output of `failsim schema` and select it as the schema for your scenarios.",
+        "",
+        "| Key | Type | Description |",
         "| --- | --- | --- |",
     ]
     lines += [
@@ -109,12 +114,12 @@ def _takes(found: dict[str, Any]) -> str:
         return " or ".join(dict.fromkeys(_takes(each) for each in found["anyOf"]))
     if found.get("type") == "array":
         items = found.get("items", {})
-        return f"a list of: {_takes(items)}"
+        return f"list of {_takes(items)}"
     if found.get("type") == "object":
-        return "a map" if "properties" in found or "additionalProperties" in found else "an object"
+        return "mapping"
     if found.get("pattern") == PATTERN:
-        return "a time"
-    return str(found.get("type", "anything")).replace("string", "text").replace("null", "nothing")
+        return "time"
+    return str(found.get("type", "any"))
 
 
 def _escaped(text: str) -> str:
@@ -131,20 +136,23 @@ def typed() -> str:
     lines = [
         "# Commands in a scenario",
         "",
-        "What `do:` understands, typed as on the node itself. What is not here is refused, with the nearest that is."
-        " Commands of both generations work under both: the profile decides what they do, not what you may type.",
+        "A `do:` step accepts the commands on this page. Write them as you would on the node. An unsupported command "
+        "is an error, and failsim suggests the closest supported one. Both profiles accept `cluster.exe` commands and "
+        "cmdlets; the profile determines only how the cluster responds.",
         "",
-        '- Quotes and backslashes are as in the shell: `do: reg add "HKLM\\SOFTWARE\\My Company" /v Port /d 80 /f`. '
-        "Where a line has a colon and a blank behind it, or ` #`, put it into single quotes for YAML.",
-        "- `on: NODE2` beside `do:` says where it is typed; so do `Invoke-Command NODE2 { ... }`, "
-        "`psexec \\\\NODE2 ...` and a prompt before the command.",
-        "- `do:` may be a list. What is more than plain commands, its shell runs: `reg query ... || reg add ...`, "
-        "`timeout /t 30`, `shutdown /r /m \\\\NODE2`, `Get-ClusterNode NODE1 | Get-ClusterGroup "
-        "| Move-ClusterGroup -Node NODE2`, `... -Value (8080 + 1)`.",
+        '- Use quotes and backslashes as in the shell: `do: reg add "HKLM\\SOFTWARE\\My Company" /v Port /d 80 /f`. '
+        "If the command contains a colon followed by a space, or a space followed by `#`, enclose it in single quotes "
+        "for YAML.",
+        "- To choose the node, add `on: NODE2` to the step. `Invoke-Command NODE2 { ... }`, `psexec \\\\NODE2 ...` and "
+        "a prompt that names the node also work.",
+        "- `do:` accepts one command or a list of commands.",
+        "- failsim's [script interpreters](scripts.md) handle more complex lines, such as "
+        "`reg query ... || reg add ...`, `timeout /t 30`, `shutdown /r /m \\\\NODE2`, `... -Value (8080 + 1)` and "
+        "`Get-ClusterNode NODE1 | Get-ClusterGroup | Move-ClusterGroup -Node NODE2`.",
         "",
         "## reg",
         "",
-        "| operation | switches |",
+        "| Command | Switches |",
         "| --- | --- |",
         *(
             f"| `reg {name}` | {_listed((*switches, '/reg:32', '/reg:64'))} |"
@@ -153,32 +161,35 @@ def typed() -> str:
         "",
         "## cluster",
         "",
-        "| object | switches; what is in brackets may be left out |",
+        "| Command | Switches (the part in brackets is optional) |",
         "| --- | --- |",
         *(
             f"| `{'cluster' if kind == 'cluster' else f'cluster {kind}'}` | {_listed(known)} |"
             for kind, known in cluster_exe.KNOWN.items()
         ),
         "",
-        "## net",
+        "## net, sc and regedit",
         "",
-        "`net stop clussvc` and `net start clussvc` are the cluster service; `net stop SERVICE` is the service of a "
-        "resource (its `ServiceName`), behind the cluster's back. `sc start`, `sc stop` and `sc query` do "
-        "the same and return at once; "
-        "`sc config SERVICE start= disabled` is a write to the service's key. `regedit /s FILE` imports a `.reg` file.",
+        "| Command | Effect |",
+        "| --- | --- |",
+        "| `net stop clussvc`, `net start clussvc` | Stops or starts the Cluster service. |",
+        "| `net stop SERVICE` | Stops a resource's service (its `ServiceName`) directly, bypassing the cluster. |",
+        "| `sc start`, `sc stop`, `sc query` | Starts, stops or queries a service, and returns without waiting. |",
+        "| `sc config SERVICE start= disabled` | Writes to the service's registry key. |",
+        "| `regedit /s FILE` | Imports a `.reg` file. |",
         "",
         "## PowerShell",
         "",
-        "These are the parameters that are modelled. They bind as in a script: by position, prefix or alias, and "
-        "`-Drain:$false` is off.",
+        "failsim simulates the following parameters. As in PowerShell, you can give them by position, prefix or alias, "
+        "and turn a switch off with `:$false`, as in `-Drain:$false`.",
         "",
-        "| cmdlet | parameters | also |",
+        "| Cmdlet | Parameters | Aliases |",
         "| --- | --- | --- |",
     ]
     for name, known in FOLLOWED.items():
         parameters = _listed(f"-{each}" for each in known.modelled)
         lines.append(f"| `{name}` | {parameters} | {_listed(aliases[name])} |")
-    lines += ["", "## What else is often pasted", "", "| typed elsewhere | here |", "| --- | --- |"]
+    lines += ["", "## Alternatives to unsupported commands", "", "| Command | What to do instead |", "| --- | --- |"]
     for instead in dict.fromkeys(INSTEAD.values()):
         lines.append(f"| {_listed(each for each in INSTEAD if INSTEAD[each] == instead)} | {_escaped(instead)} |")
     return "\n".join(lines) + "\n"
@@ -197,7 +208,7 @@ def harmless() -> str:
         "Cmdlets that failsim simulates": harmless_cmdlets.MODELLED,
         "Read-only: the node and the cluster": harmless_cmdlets.LOOKING,
         **{f"Read-only: {subject}": names for subject, names in harmless_cmdlets.READ_ONLY.items()},
-        "Changes that are assumed not to matter": harmless_cmdlets.UNRELATED,
+        "Changes that are assumed not to affect checkpoints": harmless_cmdlets.UNRELATED,
     }
     lines = [
         "# Harmless commands",
@@ -209,11 +220,11 @@ def harmless() -> str:
         "failsim assumes that no resource checkpoints a node's firewall rules, certificate stores, shares, scheduled "
         "tasks, event logs, local groups or execution policy, and that mail and web requests do not act on the nodes.",
         "",
-        "## With some arguments",
+        "## Harmless with certain arguments",
         "",
-        "An argument whose value is unknown does not meet a condition that depends on it.",
+        "If a condition depends on an argument whose value is unknown, the command is not considered harmless.",
         "",
-        "| command | harmless |",
+        "| Command | When it is harmless |",
         "| --- | --- |",
         *(
             f"| `{name}` | {rule.when}{', and without piped input' if rule.runs_input else ''} |"
@@ -221,9 +232,9 @@ def harmless() -> str:
             if rule is not side_effects.ALWAYS
         ),
         "",
-        "## With any arguments",
+        "## Always harmless",
         "",
-        "| subject | commands |",
+        "| Category | Commands |",
         "| --- | --- |",
         *(
             f"| {subject} | {_listed(sorted(name for name in names if not side_effects.may_change(name)))} |"
@@ -239,16 +250,23 @@ def harmless() -> str:
 def history() -> str:
     """Every kind of event with its fields, from the types."""
     lines = [
-        "# The history",
+        "# History events",
         "",
-        "What `--history FILE` writes: one event a line, in order of time. All have `id`, `at` (seconds), `kind`, "
-        "`node` (where there is one) and `because` (the ids of the events that caused it).",
+        "`--history FILE` writes every event of a run as one line of JSON, in time order. Events have these fields:",
+        "",
+        "| Field | Description |",
+        "| --- | --- |",
+        "| `id` | The event's identifier. |",
+        "| `at` | The time since the start of the run, in seconds. |",
+        "| `kind` | The type of event: one of the headings below. |",
+        "| `node` | The node on which the event occurred, if any. |",
+        "| `because` | The IDs of the events that caused this one. |",
     ]
     for kind in events.AnyEvent.__args__:
         own = [name for name in kind.__struct_fields__ if name not in events.Event.__struct_fields__]
         lines += ["", f"## {kind.__struct_config__.tag}", "", _plain_doc(kind)]
         if own:
-            lines += ["", "Fields: " + ", ".join(f"`{name}`" for name in own) + "."]
+            lines += ["", "Additional fields: " + ", ".join(f"`{name}`" for name in own) + "."]
     return "\n".join(lines) + "\n"
 
 
@@ -262,16 +280,24 @@ def _plain_doc(kind: type) -> str:
 def numbers_of() -> str:
     """The numbers of each generation, with their sources."""
     lines = [
-        "# Numbers",
+        "# Default settings",
         "",
-        "What a cluster runs by unless its scenario says otherwise: `timing:` sets times (windows by `between:`)",
-        "and counts, `quorum:` how votes are counted, `defaults:` properties of resources and groups.",
-        "`failsim profile NAME --release RELEASE` shows the same of any release.",
+        "A simulated cluster uses these values unless the scenario overrides them under `cluster:`.",
+        "",
+        "| Scenario key | Overrides |",
+        "| --- | --- |",
+        "| `timing:` | Times and counts. A time can be a range: `{between: [1s, 5s]}`. |",
+        "| `quorum:` | How votes are counted. |",
+        "| `defaults:` | Properties of resources and groups. |",
+        "",
+        "The tables show the default version of each [profile](../explanation/generations.md). For another version,",
+        "run `failsim profile NAME --release RELEASE`.",
     ]
     for generation in GENERATIONS.values():
-        lines += ["", f"## {generation.name}: Windows {generation.release} (of {', '.join(generation.releases)})"]
+        lines += ["", f"## Profile {generation.name}", ""]
+        lines += [f"Versions: {', '.join(generation.releases)}. The default is {generation.release}."]
         for title, numbers in profile.chapters(generation):
-            lines += ["", f"### {title}", "", f"| name | {generation.release} | source |", "| --- | --- | --- |"]
+            lines += ["", f"### {title}", "", "| Name | Value | Source |", "| --- | --- | --- |"]
             for name, number in numbers.items():
                 stands = generation.at(number, generation.release)
                 assumed = "assumed: " if stands.assumed else ""
