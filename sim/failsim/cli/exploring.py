@@ -25,20 +25,24 @@ from failsim.explore.search import AT_MOST, HISTORIES, USUAL, Reduction
 from failsim.explore.sweep import SweepError
 from failsim.judge.result import decide, exit_code
 from failsim.report.blame import masked, show_blame
-from failsim.report.check import show_check
-from failsim.report.lossmap import show_map
+from failsim.report.check import EVERY_TIMING, show_check
+from failsim.report.explored import conclude
+from failsim.report.lossmap import fates_on, show_map
 from failsim.report.page import exploration
 from failsim.report.progress import drawn, searching
+from failsim.report.summary import counted
 from failsim.report.sweep import show_sweep
 from failsim.report.terminal import console
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import format_time
 
+verbose_option = click.option("--verbose", is_flag=True, help="Print replay tokens that are longer than one line.")
+
 
 @click.command(
     epilog=options.examples(
-        ("failsim sweep my.yaml --seeds 1000", "how often it goes wrong"),
-        ("failsim sweep my.yaml --seeds 1000000 --out runs", "goes on after Ctrl-C"),
+        ("failsim sweep my.yaml --seeds 1000", "estimate how often a change is lost"),
+        ("failsim sweep my.yaml --seeds 1000000 --out runs", "save progress, to resume later"),
     )
 )
 @click.argument("scenario")
@@ -47,10 +51,11 @@ from failsim.scenario.times import format_time
 @options.profile
 @options.until_each
 @options.jobs
-@click.option("--dask", metavar="ADDRESS", help="Run on the Dask cluster whose scheduler is there.")
-@click.option("--out", metavar="DIR", help="Keep what was run there: the same call goes on where it was stopped.")
-@click.option("--guided", is_flag=True, help="Draw times that lie near one another: rare outcomes are met sooner.")
-@click.option("--page", metavar="FILE", help="Write a web page of it there, with the first run of each outcome.")
+@click.option("--dask", metavar="ADDRESS", help="Run on the Dask cluster with this scheduler address.")
+@click.option("--out", metavar="DIR", help="Save progress in DIR. Run the same command again to resume.")
+@click.option("--guided", is_flag=True, help="Prefer times that are close together, to find rare outcomes sooner.")
+@click.option("--page", metavar="FILE", help="Write an HTML report with the first run of each outcome.")
+@verbose_option
 @options.as_json
 def sweep(
     scenario: str,
@@ -63,18 +68,22 @@ def sweep(
     out: str | None,
     guided: bool,
     page: str | None,
+    verbose: bool,
     as_json: bool,
 ) -> int:
-    """Run a scenario with seeds 0 to N-1: what shares of the runs come to what, and the first seed of each.
+    """Run a scenario with many random timings and count the outcomes.
 
-    Each seed draws what the scenario leaves open: windows of times, ties, the faults of 'may'. Seed 17 is the run of
-    'failsim run --seed 17'. Shares have exact 95 % intervals. Status 1 where an expectation fails in any run.
+    Each seed picks the times in 'between:' ranges, the order of simultaneous events, and the faults under 'may:'. The
+    result shows how often each outcome occurs, with an exact 95% confidence interval and the first seed that produced
+    it. To repeat seed 17, use 'failsim run --seed 17'.
 
-    With --guided each seed draws otherwise, to find what is rare: its shares are no estimate, and what it finds is
-    repeated with the token that is printed.
+    With --guided, the percentages are not probabilities, and 'run --seed' does not repeat a run. Use the replay token
+    instead; --json lists one for every outcome.
+
+    Exit code: 0 if every run meets the scenario's expectations, 1 if any run does not, 3 if inconclusive.
     """
     if dask is not None and jobs is not None:
-        raise click.UsageError("--dask and --jobs exclude each other; give one")
+        raise click.UsageError("--dask and --jobs cannot be used together")
     found = load(scenario, profile)
     done = 0
     try:
@@ -105,8 +114,8 @@ def sweep(
     except RecordError as error:
         fail(str(error))
     except KeyboardInterrupt:
-        kept = f"kept in {out}; the same call goes on there" if out else "not kept; with --out DIR a sweep can go on"
-        note(f"{scenario}: interrupted: {done:,} of {seeds:,} runs are complete, and {kept}")
+        kept = f"saved in {out}; run the same command to resume" if out else "use --out DIR to save progress"
+        note(f"{scenario}: interrupted after {done:,} of {seeds:,} runs; {kept}")
         return 130
     document = result.to_json()
     if page is not None:
@@ -114,22 +123,22 @@ def sweep(
     if as_json:
         print_json([document])
     else:
-        show_sweep(document, console())
+        show_sweep(result, console(), verbose=verbose)
     return status_of(result.passed)
 
 
 @click.command(
     epilog=options.examples(
-        ("failsim blame my.yaml", "what would have kept each lost write"),
-        ("failsim blame my.yaml --seed 17", "in run 17 of a sweep"),
+        ("failsim blame my.yaml", "find a fix for each lost change"),
+        ("failsim blame my.yaml --seed 17", "do that for seed 17 of a sweep"),
     )
 )
 @click.argument("scenario")
-@click.option("--seed", type=int, help="Of the run with this seed.")
+@click.option("--seed", type=int, help="Analyze the run with this seed.")
 @options.policy
 @options.profile
 @options.until_each
-@click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="Verify in so many schedules, not in 1000.")
+@click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="Verify with up to N timings (default: 1000).")
 @options.as_json
 def blame(
     scenario: str,
@@ -140,12 +149,13 @@ def blame(
     at_most: int | None,
     as_json: bool,
 ) -> int:
-    """The smallest change that would have kept each lost write: another node, another time, a command, a setting.
+    """Find the smallest change that prevents each loss.
 
-    Found by running the procedure again with the change made, from the smallest on; times are exact, to the
-    microsecond. Where the scenario leaves something open, the change is verified over every schedule, and one that
-    holds in all of them is preferred. Status 1 where a loss is left for which none was found, and 3
-    where a command is unresolved.
+    Reruns the scenario with a different node, a different time, an extra command or another setting, starting with the
+    smallest difference. Times are exact to the microsecond. If the scenario's timing can vary, a fix that works for
+    every timing is preferred.
+
+    Exit code: 0 if every loss has a fix, 1 if one has none, 3 if a command could not be analyzed.
     """
     loaded = load(scenario, profile)
     with runs_of(loaded):
@@ -162,14 +172,14 @@ def blame(
 
 @click.command(
     epilog=options.examples(
-        ("failsim check my.yaml", "can it be lost at all?"),
-        ("failsim check my.yaml --page check.html", "for who approves it"),
-        ("failsim check my.yaml --map port --map step/2", "where it is lost"),
+        ("failsim check my.yaml", "find out whether any timing loses a change"),
+        ("failsim check my.yaml --page check.html", "write a report for the approver"),
+        ("failsim check my.yaml --map port --map step/2", "show which times lose it"),
     )
 )
 @click.argument("scenario")
 @click.option(
-    "--at-most", type=click.IntRange(min=1), metavar="N", help="Explore so many schedules; by default 100000."
+    "--at-most", type=click.IntRange(min=1), metavar="N", help="Stop after N timings (default: 100000)."
 )
 @options.within
 @options.jobs_searching
@@ -178,9 +188,14 @@ def blame(
 @options.profile
 @options.until_each
 @click.option(
-    "--map", "windows", multiple=True, metavar="WINDOW", help="Draw where in this window (or two) writes are lost."
+    "--map",
+    "windows",
+    multiple=True,
+    metavar="WINDOW",
+    help="Show which times in this range lose a change. Use it twice for a two-dimensional map.",
 )
-@click.option("--page", metavar="FILE", help="Write a web page of it there, with the shortest run to each outcome.")
+@click.option("--page", metavar="FILE", help="Write an HTML report with the shortest run for each outcome.")
+@verbose_option
 @options.as_json
 def check(
     scenario: str,
@@ -193,17 +208,19 @@ def check(
     until: int | None,
     windows: tuple[str, ...],
     page: str | None,
+    verbose: bool,
     as_json: bool,
 ) -> int:
-    """Explore every schedule of a scenario: can a write be lost, and what is the shortest way to it?
+    """Check a scenario against every possible timing.
 
-    Whatever the scenario leaves open is covered whole: each window of times to the microsecond, every order of what
-    happens at one instant, the faults of 'may' at any time. Status 0: every expectation holds in every schedule;
-    1: the one that is shown breaks one; 3: not decided, and what is left.
+    Covers every time in each 'between:' range to the microsecond, every order of simultaneous events, and the faults
+    under 'may:' at any moment. Timings that behave the same are counted once. For each outcome, the result shows the
+    simplest timing that produces it.
 
-    With --map, the exact regions of the fates instead: along the window of a step (its label, or step/2), of a fault
-    (may/1/at/1), or of a latency by the name of its choice (checkpoint_save/Spooler/00000001/1). With --page as well,
-    both.
+    --map shows a map of the outcomes instead; with --page, you get both. WINDOW is a step (its label, or step/2), a
+    fault under 'may:' (may/1/at/1), or one occurrence of a timer (checkpoint_save/Spooler/00000001/1).
+
+    Exit code: 0 if every timing meets the scenario's expectations, 1 if one does not, 3 if inconclusive.
     """
     found = load(scenario, profile)
     with runs_of(found):
@@ -217,7 +234,7 @@ def check(
         documents = [each.to_json() for each in (result, drawing) if each is not None]
         print_json([{**documents[0], **({"map": documents[1]} if len(documents) > 1 else {})}])
     else:
-        _show(found, result, drawing)
+        _show(found, result, drawing, verbose=verbose)
     if page is not None and result is not None:
         _write_page(page, result.to_json(), found, None if drawing is None else drawing.to_json())
     for each in (result, drawing):
@@ -246,7 +263,7 @@ def search_all(
         def progress(done: int, left: int) -> None:
             draw(done, left)
             if within is not None and time.monotonic() - begun > within / 1_000_000:
-                raise Enough(f"the {format_time(within)} of --within are over")
+                raise Enough(f"--within {format_time(within)} was reached")
 
         return run_check(
             scenario,
@@ -262,7 +279,7 @@ def search_all(
 
 def interrupted(name: str, found: Check | LossMap) -> int:
     """Say what is complete of what Ctrl-C ended; the status of the call."""
-    note(f"{name}: interrupted: {found.schedules:,} schedules are explored; left: {found.left[0]}")
+    note(f"{name}: interrupted after {counted(found.schedules, 'timing')}; the check is incomplete")
     return 130
 
 
@@ -270,7 +287,7 @@ def _map(
     scenario: Scenario, windows: tuple[str, ...], policy: Policy | None, until: int | None, at_most: int
 ) -> LossMap:
     try:
-        with drawn("schedules") as draw:
+        with drawn("timings") as draw:
             return loss_map(
                 scenario,
                 windows,
@@ -283,12 +300,21 @@ def _map(
         fail(f"{scenario.file}: {error}")
 
 
-def _show(scenario: Scenario, result: Check | None, drawing: LossMap | None) -> None:
-    out = console()
-    if result is not None:
-        show_check(result.to_json(), lambda token: api.replay(token, scenario), out)
+def _show(scenario: Scenario, result: Check | None, drawing: LossMap | None, *, verbose: bool) -> None:
+    """Print the map, the check, or both. The last line is about both, like the exit code."""
+    out, expect = console(), scenario.expect
+    mapped = None if drawing is None else drawing.to_json()
     if drawing is not None and drawing.parts:
-        show_map(drawing.to_json(), drawing.cells(max(20, min(60, out.width - 4)), 24), out)
+        show_map(drawing, out)
+    if result is not None:
+        document = result.to_json()
+        if mapped is not None:
+            out.print()
+            if status_of(result.passed, mapped["passed"]) != status_of(result.passed):
+                document |= {key: mapped[key] for key in ("passed", "failures", "left")}
+        show_check(document, lambda token: api.replay(token, scenario), out, expect, verbose=verbose)
+    elif mapped is not None:
+        conclude(mapped, fates_on(mapped), expect, EVERY_TIMING, out)
 
 
 def _write_page(

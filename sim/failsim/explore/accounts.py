@@ -50,7 +50,7 @@ def distinct(entries: Iterable[Entry]) -> tuple[Entry, ...]:
 
 def not_run(entry: Entry) -> str:
     """An unresolved entry as a line of `left`."""
-    return f"{entry.location} was not run: {entry.text} ({entry.why})"
+    return f"{entry.location} was not analyzed: {entry.text} ({entry.why})"
 
 
 def as_json(**lists: Iterable[Entry]) -> dict[str, Any]:

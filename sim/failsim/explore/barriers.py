@@ -104,7 +104,7 @@ class Barriers:
                 for line in self._dependent(changed, follow=follow)
                 if line in idle or not self._only(line, _EDITS, (*_JUMPS, *_LISTS))
             ]
-        return f"another node would also affect '{self.lines[min(others)].strip()}'" if others else ""
+        return f"changing the node would also affect '{self.lines[min(others)].strip()}'" if others else ""
 
     def to_reorder(self, line: int) -> str:
         """Why the commands that share a line cannot change places."""
@@ -280,12 +280,12 @@ def _program(name: str, text: str) -> str:
 def spoiled_layout(old: Sequence[str], new: Sequence[str]) -> str:
     """Why a changed text is no longer fit to follow: a table is cut, or steps are out of order."""
     if _tables(new) != _tables(old):
-        return "a table would be split"
+        return "the fix would split a table"
     for pattern, group in ((_LEADING_STEP, 1), (NUMBER, 2)):
         marks = ([found[group] for line in lines if (found := pattern.match(line))] for lines in (old, new))
         then, now = (_descents([int(mark) for mark in each if mark.isdecimal()]) for each in marks)
         if now > then:
-            return "the numbered steps would be out of order"
+            return "the fix would put the numbered steps out of order"
     return ""
 
 

@@ -54,11 +54,11 @@ PATIENCE = 12
 
 
 class Cure(msgspec.Struct, frozen=True, kw_only=True):
-    """The smallest change that keeps the writes of a step. `scenario`: the procedure with the change made.
+    """The smallest fix that keeps the writes of a step.
 
-    `sentence`: the change for people. `costs`: what fares worse then. `at`: when the step has to be taken, the time
-    nearest to its own. `runs`: how many were made to find it. `verified`: how far it holds beyond this run. `smaller`:
-    a smaller change that holds in this run, not in every schedule; empty where there is none.
+    `sentence`: the fix in words. `scenario`: the scenario with the fix applied. `costs`: what the fix
+    breaks. `at`: the time of the step after the fix, in microseconds. `runs`: how many runs the search took.
+    `verified`: the schedules it was tested with. `smaller`: a smaller fix that is verified only for this run, if any.
     """
 
     change: Change
@@ -74,7 +74,7 @@ class Cure(msgspec.Struct, frozen=True, kw_only=True):
         return f"<fix: {self.sentence}>"
 
     def to_json(self) -> dict[str, Any]:
-        """The change as a document; times in seconds."""
+        """The fix as it appears in `blame --json`. Times are in seconds."""
         change = self.change
         return {
             "change": self.sentence,

@@ -258,7 +258,7 @@ class Candidates:
             for keys in ways:
                 adds = [tool.add(resource, each) for each in keys]
                 text = self._wrapped(gone, tool.remove(resource, key, asks=False), adds)
-                summary = f"remove the checkpoint of {resource} before {{lines}} and add it back afterwards"
+                summary = f"remove the checkpoint of {resource} before {{lines}} and add it back afterward"
                 if text is not None:
                     yield Candidate(text, summary, tuple(range(gone[0], gone[-1] + 1)), barrier=_machine_wide(keys))
 
@@ -286,7 +286,7 @@ class Candidates:
 
 def _machine_wide(keys: Sequence[KeyPath]) -> str:
     wide = next((key for key in keys if is_machine_wide(key)), None)
-    return "" if wide is None else f"{as_typed(wide)} belongs to each machine and must not be checkpointed"
+    return "" if wide is None else f"{as_typed(wide)} is specific to each node and must not be checkpointed"
 
 
 def _indent(line: str) -> str:

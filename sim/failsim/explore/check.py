@@ -57,23 +57,29 @@ class Enough(Exception):  # noqa: N818 - nothing is wrong
 
 
 class Shown(Struct, frozen=True, kw_only=True):
-    """In how many schedules something happened, the token of the shortest, and what is other in it, in words."""
+    """One outcome of a check.
+
+    `schedules`: how many schedules have it. `replay`: the replay token of the shortest one. `departures`: how that
+    schedule differs from the default run, in words.
+    """
 
     schedules: int
     replay: str
     departures: tuple[str, ...]
 
+    def __repr__(self) -> str:
+        return f"<Shown: {self.schedules:,} schedule{'s' * (self.schedules != 1)}>"
+
     def to_json(self) -> dict[str, Any]:
-        """Its part of `check --json`."""
+        """This outcome as it appears in `check --json`."""
         return {"schedules": self.schedules, "replay": self.replay, "departures": list(self.departures)}
 
 
 class CheckedWrites(Struct, frozen=True):
-    """What becomes of the writes of a label, by fate and by cause.
+    """The outcomes of one label's writes, by fate and by cause.
 
-    Where the writes of one label have several fates in a schedule, these stand together: `kept+lost`. `without`: the
-    schedules in which its step makes no write. `always`: the one fate that they have, None where fates differ or not
-    every schedule was explored.
+    Several fates in one schedule are joined, as in `kept+lost`. `without`: the number of schedules in which the step
+    makes no write. `always`: the fate if it is the same in every schedule; None if it varies or is not proven.
     """
 
     fates: dict[str, Shown]
@@ -83,10 +89,11 @@ class CheckedWrites(Struct, frozen=True):
 
 
 class Check(Struct, frozen=True, kw_only=True):
-    """What all schedules of a scenario come to. `left`: what was not decided, a line each.
+    """The result of checking every schedule of a scenario.
 
-    `left` is made of `unfinished`, what the search did not explore, and `unresolved`, the commands that are unresolved
-    in any schedule. `not_reached`: the commands that no schedule reaches. `assumptions`: those of any schedule.
+    `left`: the reasons why the check is incomplete. It combines `unfinished` (what the search did not explore) and
+    `unresolved` (commands that could not be analyzed in some schedule). `not_reached`: commands that no schedule
+    reaches. `assumptions`: the assumptions of all schedules.
     """
 
     scenario: Scenario
@@ -104,29 +111,30 @@ class Check(Struct, frozen=True, kw_only=True):
 
     @property
     def complete(self) -> bool:
-        """Whether every run within the bounds is one of the schedules."""
+        """Whether every schedule was checked and every command was analyzed."""
         return not self.left
 
     @property
     def failures(self) -> tuple[str, ...]:
         """A line for each expectation that fails in a schedule."""
         return tuple(
-            f"{line} (in {shown.schedules:,} of {self.schedules:,} schedules)" for line, shown in self.failing.items()
+            f"{line} (in {shown.schedules:,} of {self.schedules:,} timing{'s' * (self.schedules != 1)})"
+            for line, shown in self.failing.items()
         )
 
     @property
     def passed(self) -> bool | None:
-        """Whether every expectation holds in every schedule; None where that is not decided."""
+        """True if every schedule meets the expectations, False if one does not, None if inconclusive."""
         return decide(failures=self.failing, unresolved=self.unresolved, incomplete=not self.complete)
 
     @property
     def counterexample(self) -> str | None:
-        """The token of the shortest schedule in which an expectation fails; None where none does."""
+        """The replay token of the shortest failing schedule, or None."""
         return next((shown.replay for shown in self.failing.values()), None)
 
     @property
     def unjudged(self) -> tuple[str, ...]:
-        """The labels whose writes do not survive in some schedule, and of which the scenario expects nothing."""
+        """The labels whose writes do not always survive and that `expect:` does not cover."""
         expect = self.scenario.expect
         if expect.changes is not None:
             return ()
@@ -308,7 +316,7 @@ def refuse_pins(work: Work) -> None:
     scenario = work.scenario
     for name in scenario.choices:
         if name.startswith(STATED) and not (is_open(scenario, name) or name in openings.faults(scenario)):
-            raise RunError(f"choices: '{name}' is not open in this scenario; take it out")
+            raise RunError(f"choices: '{name}' does not vary in this scenario; remove it")
     late: set[str] = set()
     for others in (quiet, _slow) if scenario.may and scenario.choices else ():
         source = Pinned(scenario.choices, others)
@@ -317,7 +325,7 @@ def refuse_pins(work: Work) -> None:
         missed = set(running.missed) & scenario.choices.keys()
         late = missed if others is quiet else late & missed
     for name in sorted(late):
-        raise RunError(f"choices: '{name}' comes after the end of the run; a fault strikes before that")
+        raise RunError(f"choices: '{name}' is after the end of the run; use an earlier time")
 
 
 def _slow(name: str, low: int, high: int) -> int:

@@ -128,14 +128,14 @@ class _Search:
         if wiping_lines(best.run):
             return "New-Item -Force deletes the contents of the existing key, and a fix would make that permanent"
         if self.effort <= 0:
-            return "the search reached its limit"
+            return "the search for a fix reached its limit"
         if self.rejected:
             return "; ".join(list(dict.fromkeys(self.rejected))[:2])
         if any(write.fate is Fate.UNPROTECTED and write.doubt for write in lost):
             return "the key may be misspelled, so the change is not copied to other nodes"
         if all(write.fate is Fate.REJECTED for write in lost):
-            return "the command fails, wherever it runs"
-        return "neither another position, another node nor removing the checkpoint for the edit keeps the change"
+            return "the command fails on every node"
+        return "moving the edit, running it on another node, and re-adding the checkpoint all still lose the change"
 
     def _safe_changes(self, start: _Version) -> Iterator[_Version | None]:
         for candidate in Candidates(start.run, self.shell):
@@ -186,7 +186,7 @@ class _Search:
         bounded = Baseline(self.base.verdict, self.base.taken, self.base.policy, until)
         before, after = (self._run(as_dry_run(each.text), bounded) for each in (old, new))
         if before is not None and (after is None or changes_in(after) != changes_in(before)):
-            return "a dry run with -WhatIf would change something else"
+            return "the script would behave differently with -WhatIf"
         return ""
 
 

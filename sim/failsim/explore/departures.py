@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
+from failsim.judge.telling import choice, seconds
 from failsim.scenario.model import App, At, Do, Fault, Scenario, Script
-from failsim.scenario.times import format_time
 
 
 def told(scenario: Scenario, choices: Mapping[str, int]) -> tuple[str, ...]:
@@ -18,31 +18,45 @@ def told(scenario: Scenario, choices: Mapping[str, int]) -> tuple[str, ...]:
 
 def _lines(scenario: Scenario, choices: Mapping[str, int]) -> Iterator[str]:
     for name, number in choices.items():
+        time = seconds(number / 1_000_000)
         match name.split("/"):
             case ["step", index, _] if index.isdecimal() and int(index) <= len(scenario.steps):
                 step = scenario.steps[int(index) - 1]
-                later = "" if isinstance(step.when, At) else " after the step before it"
-                yield f"step {index} ({_what(step.act)}) at {format_time(number)}{later}"
+                when = f"at {time}" if isinstance(step.when, At) else f"{time} after the previous step"
+                yield f"step {index} ({step.label or _what(step.act)}) comes {when}"
             case ["may", index, _] if index.isdecimal() and int(index) <= len(scenario.may):
                 if f"may/{index}/at/1" not in choices:
-                    yield f"{_what(scenario.may[int(index) - 1].act)} at 0s"
+                    yield f"'{_what(scenario.may[int(index) - 1].act)}' happens at 0 s"
             case ["may", index, "at", _] if index.isdecimal() and int(index) <= len(scenario.may):
-                yield f"{_what(scenario.may[int(index) - 1].act)} at {format_time(number)}"
-            case ["order", kind, *_, _]:
-                yield f"of several things at one instant, number {number + 1} is first ({name}, {kind})"
+                yield f"'{_what(scenario.may[int(index) - 1].act)}' happens at {time}"
+            case ["order", _, *_, _]:
+                yield "simultaneous events happen in a different order"
             case ["owner", *group, _]:
-                yield f"{'/'.join(group)} goes to number {number + 1} of the nodes that can have it, not to the first"
+                yield f"{'/'.join(group)} moves to possible owner number {number + 1} instead of the first"
             case ["no-vote", _]:
-                yield f"number {number + 1} of the nodes that hear each other has no vote, not the first"
+                yield f"connected node number {number + 1} loses its quorum vote instead of the first"
             case ["brings-along", *resource, _]:
-                yield f"{'/'.join(resource)} stays offline when something that depends on it comes online"
+                yield f"{'/'.join(resource)} stays offline when a resource that depends on it comes online"
             case ["heartbeat-lost", _, speaker, listener, _]:
-                yield f"a heartbeat of {speaker} is lost on its way to {listener}"
-            case [timer, *subject, count]:
-                of = f" of {' '.join(subject)}" if subject else ""
-                yield f"{timer}{of}, time {count}: {format_time(number)}"
+                yield f"a heartbeat from {speaker} to {listener} is lost"
+            case [_, _, *_]:
+                yield f"{choice(name)} is {time}"
             case _:
                 yield f"{name}: {number}"
+
+
+def axis(scenario: Scenario, name: str) -> dict[str, str | bool]:
+    """The readable `name` of a map's window, and whether it is a point in time (`instant`) or a duration."""
+    match name.split("/"):
+        case ["step", index, _]:
+            step = scenario.steps[int(index) - 1]
+            what = step.label or (_what(step.act) if isinstance(step.act, Fault) else "")
+            called, instant = choice(name) + f" ({what})" * bool(what), isinstance(step.when, At)
+            return {"name": called if instant else f"the delay before {called}", "instant": instant}
+        case ["may", index, "at", count]:
+            again = f" (occurrence {count})" * (count != "1")
+            return {"name": f"'{_what(scenario.may[int(index) - 1].act)}'{again}", "instant": True}
+    return {"name": choice(name), "instant": False}
 
 
 def _what(act: Do | App | Script | Fault) -> str:

@@ -179,8 +179,8 @@ def difference(old: Run, new: Run, *, reads: bool = True) -> str:
         if one is None or other is None or (one.what, one.result) != (other.what, other.result):
             changed = one or other
             if changed.kind is Kind.READ:
-                return "the procedure would read other registry values"
-            return f"it would change another effect: {changed.text}"
+                return "the procedure would read different registry values"
+            return f"the fix would also affect this action: {changed.text}"
     return (_moved_too_far(before, after) or _in_force_differently(before, after)) if reads else ""
 
 
@@ -285,7 +285,7 @@ def _moved_too_far(before: Sequence[Effect], after: Sequence[Effect]) -> str:
         if old is None or new is None or old.effect.what != new.effect.what:
             return "the registry changes or their order would differ"
         if old.fixed != new.fixed:
-            return f"the edit would pass another effect: {_only(before, Kind.FIXED)[min(old.fixed, new.fixed)].text}"
+            return f"the edit must stay below: {_only(before, Kind.FIXED)[min(old.fixed, new.fixed)].text}"
         if new.stops > old.stops or new.moves > old.moves:
             return "the edit would take effect later than it does now"
         for later in _only(before, Kind.FIXED)[old.fixed :]:
@@ -309,5 +309,5 @@ def _in_force_differently(before: Sequence[Effect], after: Sequence[Effect]) -> 
             meets = first.nodes.isdisjoint(second.nodes) and not new_first.nodes.isdisjoint(new_second.nodes)
             sooner = second.moves - first.moves != new_second.moves - new_first.moves
             if first.effect.what != second.effect.what and (meets or sooner):
-                return "one change of a value would overwrite another that the procedure relies on"
+                return "the fix would overwrite a value that the procedure still relies on"
     return ""

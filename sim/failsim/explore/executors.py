@@ -90,14 +90,14 @@ def dask(address: str) -> Iterator[tuple[Executor, int]]:
     try:
         from distributed import Client  # noqa: PLC0415 - heavy, and an extra
     except ImportError:
-        raise DaskError("Dask is not installed; python -m pip install dask distributed") from None
+        raise DaskError("Dask is not installed; run 'python -m pip install dask distributed'") from None
     for name in ("distributed", "tornado"):
         logging.getLogger(name).setLevel(logging.CRITICAL)  # a cluster that shrinks is no news for who sweeps
     try:
         client = Client(address, timeout=PATIENCE)
     except (OSError, ValueError, TypeError) as error:
         first = str(error).splitlines()[0] if str(error) else type(error).__name__
-        raise DaskError(f"no Dask scheduler answers at '{address}' ({first}); 'tcp://host:8786' is the usual") from None
+        raise DaskError(f"no Dask scheduler at '{address}' ({first}); the usual form is tcp://host:8786") from None
     with client, client.get_executor() as executor:
         try:
             yield executor, sum(client.ncores().values()) or 1

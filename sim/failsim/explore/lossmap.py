@@ -18,6 +18,7 @@ from typing import Any
 from failsim.checkpoint.policy import Policy
 from failsim.explore import openings
 from failsim.explore.accounts import Accounts, as_json, distinct, not_run
+from failsim.explore.departures import axis
 from failsim.explore.outcome import Outcome, outcome
 from failsim.explore.region import Drawn
 from failsim.explore.search import AT_MOST, INTERRUPTED, Leaf, Progress, Search, left_over, uncollected
@@ -109,10 +110,11 @@ class Part(Struct, frozen=True):
 
 
 class LossMap(Struct, frozen=True, kw_only=True):
-    """The parts of the plane of one or two windows. `left`: what was not decided, a line each.
+    """The exact regions in which each fate occurs, along one or two time ranges (windows) of a scenario.
 
-    `windows`: the names of their choices, and their bounds. `summed`: the wait for the second begins at the first, so
-    that a part is bounded in how much they are together; the first of a piece is then counted backwards.
+    `windows`: the name and bounds of each range, in microseconds. `parts`: the regions. `left`: the reasons why the map
+    is incomplete. `summed`: the second range starts when the first ends, so a region bounds their sum instead of their
+    difference, and a piece stores the first time negated.
     """
 
     scenario: Scenario
@@ -127,26 +129,26 @@ class LossMap(Struct, frozen=True, kw_only=True):
 
     @property
     def complete(self) -> bool:
-        """Whether every run in which the windows are drawn lies in a part."""
+        """Whether the regions cover every run that uses the windows."""
         return not self.left
 
     @property
     def passed(self) -> bool | None:
-        """Whether every expectation holds in every schedule; None where that is not decided."""
+        """True if every schedule meets the expectations, False if one does not, None if inconclusive."""
         return decide(failures=self.failures, unresolved=self.unresolved, incomplete=not self.complete)
 
     def fates(self, first: int, second: int = 0) -> set[Fates]:
-        """What becomes of the writes where the windows are these; several, where something else decides."""
+        """The fates at this point, in microseconds. There are several if another timing decides the outcome."""
         at = -first if self.summed else first
         return {part.fates for part in self.parts if part.piece.holds(at, second)}
 
     def fates_in(self, first: Bounds, second: Bounds = (0, 0)) -> set[Fates]:
-        """What becomes of the writes anywhere in a rectangle."""
+        """All fates that occur in a rectangle."""
         cell = Piece((-first[1], -first[0]) if self.summed else first, second)
         return {part.fates for part in self.parts if part.piece.within(cell).size}
 
     def cells(self, columns: int, rows: int) -> list[list[set[Fates]]]:
-        """A picture: what becomes of the writes in each cell of the plane, the second window's last times first."""
+        """The fates in each cell of a grid. The first row has the latest times of the second window."""
         across = _divided(self.windows[0][1], columns)
         down = _divided(self.windows[1][1], rows) if len(self.windows) == 2 else [(0, 0)]
         return [[self.fates_in(first, second) for first in across] for second in reversed(down)]
@@ -162,6 +164,7 @@ class LossMap(Struct, frozen=True, kw_only=True):
             "passed": self.passed,
             "failures": list(self.failures),
             "windows": {name: _seconds(bounds) for name, bounds in self.windows},
+            "axes": {name: axis(self.scenario, name) for name, _ in self.windows},
             "regions": [self._region(part) for part in self.parts],
             **as_json(passed_over=self.unresolved),
         }
@@ -201,7 +204,7 @@ def loss_map(
     """
     names = [openings.named(scenario, window) for window in windows]
     if not 1 <= len(set(names)) == len(names) <= 2:
-        raise MapError(f"a map has one window or two different ones, not {' and '.join(windows) or 'none'}")
+        raise MapError(f"a map needs one time range or two different ones, found {' and '.join(windows) or 'none'}")
     for name, window in zip(names, windows, strict=True):
         if not openings.is_open(scenario, name):
             raise MapError(_not_open(scenario, name, window, Search(scenario, policy=policy, until=until)))
@@ -213,7 +216,7 @@ def loss_map(
     except KeyboardInterrupt:
         interrupted = True
     if not drawing.pieces and not interrupted:
-        raise MapError(f"no schedule draws {' and '.join(names)}; {_those(drawing.drawn)}")
+        raise MapError(f"no run has {' and '.join(names)}; {_those(drawing.drawn)}")
     drawing.end_with_runs()
     unfinished = left_over(search.left, search.reasons, at_most, INTERRUPTED if interrupted else None)
     unresolved = distinct(drawing.accounts.unresolved)
@@ -249,12 +252,12 @@ def _not_open(scenario: Scenario, name: str, window: str, search: Search) -> str
     if window in openings.told(scenario):
         drawn = (each.name for each in next(iter(search)).region.drawn.values())
         mine = [each for each in drawn if each.startswith(f"{window}/")]
-        meant = f"name one, such as '{mine[0]}'" if mine else "the run without a seed has none"
-        return f"'{window}' is drawn anew each time; {meant}"
+        meant = f"specify one occurrence, such as '{mine[0]}'" if mine else "the default run has no occurrence to map"
+        return f"'{window}' can have a different value each time it occurs; {meant}"
     number = name.split("/")[1] if name.startswith("step/") else ""
     if number.isdecimal() and 1 <= int(number) <= len(scenario.steps):
-        return f"'{window}' happens at one time; a map needs a window, such as at: {{between: [10s, 40s]}}"
-    return f"'{window}' is no window of the scenario; {_those(openings.told(scenario), window)}"
+        return f"'{window}' has a fixed time; a map needs a time range, such as at: {{between: [10s, 40s]}}"
+    return f"unknown time range '{window}'; {_those(openings.told(scenario), window)}"
 
 
 def _those(known: Iterable[str], meant: str = "") -> str:
@@ -263,7 +266,7 @@ def _those(known: Iterable[str], meant: str = "") -> str:
     near = get_close_matches(meant, names, n=1)
     if near:
         return f"did you mean '{near[0]}'?"
-    return f"there are {', '.join(names)}" if names else "nothing in it is open"
+    return f"choose from {', '.join(names)}" if names else "the scenario has no 'between:' or 'may:'"
 
 
 class _Drawing:
@@ -329,7 +332,7 @@ class _Drawing:
             together = _apart(zone, other.variable, 0, other.since[1] + one.since[1])
             return Piece((-first[1], -first[0]), second, together)
         raise MapError(
-            f"when the wait for {other.name} begins does not depend on {one.name} alone; a map of the two is not exact"
+            f"cannot map {one.name} against {other.name}, because other timings affect them; map each separately"
         )
 
 

@@ -130,7 +130,7 @@ class OpenChoices(Choices):
         if found is None and not self._is_open(name):
             return low
         if found is not None and not low <= found <= high:
-            raise RunError(f"choices: '{name}' is {found:,} and lies between {low:,} and {high:,} (in microseconds)")
+            raise RunError(f"choices: '{name}' must be between {low:,} and {high:,} microseconds, found {found:,}")
         return found
 
 

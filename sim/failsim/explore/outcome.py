@@ -17,6 +17,10 @@ from failsim.history.verdict import Cause, Fate
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 
+BUG = "internal error in failsim, please report it"
+FORMER_BUG = "failsim broke a rule of its own, please report it"
+"""The same, as older sweep folders store it."""
+
 
 class Outcome(msgspec.Struct, frozen=True, array_like=True):
     """What one run came to. `writes`: (label, fates, causes), each once and in the order in which they are declared."""
@@ -86,7 +90,7 @@ class Work(msgspec.Struct, frozen=True):
             verdict = Verdict(told.history, monitor=told.monitor)
             return outcome(verdict), verdict.unresolved if self.scenario.scripted else ()
         except AssertionError as broken:
-            return Outcome(failures=(f"failsim broke a rule of its own, please report it: {broken}",)), ()
+            return Outcome(failures=(f"{BUG}: {broken}",)), ()
 
 
 def outcome(verdict: Verdict) -> Outcome:

@@ -39,7 +39,7 @@ def unpack_scenario(data: bytes) -> Scenario:
     except (msgspec.MsgspecError, ScenarioError, KeyError, TypeError, ValueError, IndexError) as error:
         raise PackedError(str(error)) from None
     if not isinstance(found, Scenario):
-        raise PackedError(f"a {type(found).__name__}, not a scenario")
+        raise PackedError(f"expected a scenario, found {type(found).__name__}")
     return found
 
 
@@ -75,9 +75,9 @@ def _packed(value: Any) -> Any:
         case frozenset():
             return ["set", *sorted(_packed(each) for each in value)]
         case msgspec.Struct():
-            assert _types().get(type(value).__name__) is type(value), f"{type(value).__name__} is no type of a scenario"
+            assert _types().get(type(value).__name__) is type(value), f"a scenario cannot contain {type(value).__name__}"
             return ["of", type(value).__name__, *map(_packed, _fields(value))]
-    raise TypeError(f"a scenario does not hold {value!r}")
+    raise TypeError(f"a scenario cannot contain {value!r}")
 
 
 def _fields(value: msgspec.Struct) -> list[Any]:

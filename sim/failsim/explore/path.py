@@ -174,7 +174,7 @@ class Path:
         start, later = drawn.since
         if drawn.since != self.here():
             if not zone.tied_by(variable, start):
-                raise NotExact(f"a drawn length is compared before the wait for it begins ({drawn.name})")
+                raise NotExact(f"a variable duration is compared before it starts ({drawn.name})")
             low, high = -zone.bound(start, variable) - later, zone.bound(variable, start) - later
             zone.free(variable)
             start, later = self._start(variable, low, high)

@@ -56,7 +56,7 @@ class Record:
             folder.mkdir(parents=True, exist_ok=True)
             data = self.path.read_bytes() if self.path.exists() else b""
         except OSError as error:
-            raise RecordError(f"{folder}: cannot be used: {error.strerror}; name a folder that can be made") from None
+            raise RecordError(f"{folder}: cannot use this folder: {error.strerror}; choose another one") from None
         lines = list(_whole(data))
         self.batches: list[Batch] = []
         self._torn = bool(data) and not data.endswith(b"\n")
@@ -94,27 +94,27 @@ class Record:
             with self.path.open("ab", buffering=0) as file:  # one write: the line is there whole, or cut, never mixed
                 file.write(data)
         except OSError as error:
-            problem = f"{self.path}: cannot be written: {error.strerror}; make room, and call it again"
+            problem = f"{self.path}: cannot write: {error.strerror}; correct that, then run the sweep again"
             raise RecordError(problem) from None
 
     def _check(self, heading: Heading, line: bytes, former: str) -> None:
         try:
             found = msgspec.json.decode(line, type=Heading)
         except msgspec.MsgspecError:
-            raise RecordError(f"{self.path}: is no record of a sweep; name another folder") from None
+            raise RecordError(f"{self.path}: not a sweep log; choose another folder") from None
         for name, what in (
-            ("format", "was written by another failsim"),
-            ("sha256", f"is of another scenario ({found.scenario})"),
-            ("profile", f"is of profile '{found.profile}'"),
-            ("policy", f"is of policy '{found.policy}'"),
-            ("until", "is of runs that end at another time"),
-            ("faults_until", "was begun with another failsim, which drew the times of faults otherwise"),
-            ("draws_votes", "was begun with another failsim, which left no vote to chance"),
-            ("guided", f"is of {'guided' if found.guided else 'plain'} draws"),
-            ("history", "was begun with another failsim: seed 0 had another history"),
+            ("format", "was written by another version of failsim"),
+            ("sha256", f"belongs to a different or edited scenario ({found.scenario})"),
+            ("profile", f"was created with profile '{found.profile}'"),
+            ("policy", f"was created with policy '{found.policy}'"),
+            ("until", "was created with a different --until"),
+            ("faults_until", "was created by a version of failsim that picks fault times differently"),
+            ("draws_votes", "was created by a version of failsim that assigns quorum votes differently"),
+            ("guided", f"was created {'with' if found.guided else 'without'} --guided"),
+            ("history", "was created by a version of failsim that simulates seed 0 differently"),
         ):
             if getattr(found, name) != getattr(heading, name) and (name != "history" or found.history != former):
-                raise RecordError(f"{self.path}: {what}; name another folder")
+                raise RecordError(f"{self.path}: this sweep {what}; choose another folder")
 
 
 def _whole(data: bytes) -> Iterator[bytes]:

@@ -91,7 +91,7 @@ def scenario_of(found: Recipe) -> Scenario:
     if found.scenario is not None:
         return found.scenario
     if not Path(found.file).is_file():
-        raise TokenError(f"the token's scenario '{found.file}' is not here; name its file after the token")
+        raise TokenError(f"scenario file '{found.file}' not found; pass its path after the token")
     return load(found.file)
 
 
@@ -102,7 +102,7 @@ def again(found: Recipe, scenario: Scenario) -> Told:
     told = tell(scenario, seed=found.seed, policy=found.policy, until=found.until, source=source, pinned=found.choices)
     if told.departure is None and not _is_that(found, told.history):
         changed = "the scenario" if is_other(found, scenario) else "failsim"
-        departure = f"every choice is still there, and the run is another: {changed} has changed since"
+        departure = f"the run differs from the recorded one, because {changed} has changed"
         return msgspec.structs.replace(told, departure=departure)
     return told
 

@@ -27,7 +27,7 @@ from failsim.explore.clock import Clock
 from failsim.explore.fingerprint import Fingerprint, Fingerprints
 from failsim.explore.hopes import Hope, hold
 from failsim.explore.open_choices import OpenChoices
-from failsim.explore.outcome import Outcome, outcome
+from failsim.explore.outcome import BUG, Outcome, outcome
 from failsim.explore.path import Asleep, Known, Path
 from failsim.explore.region import Region
 from failsim.explore.replay import monitor_of
@@ -96,7 +96,7 @@ class Leaf(Struct):
     def outcome(self) -> Outcome:
         """What all its runs come to."""
         if self.monitor is None:
-            return Outcome(failures=(f"failsim broke a rule of its own, please report it: {self.broken}",))
+            return Outcome(failures=(f"{BUG}: {self.broken}",))
         if len(unordered(self.monitor, 0)) > 1:  # they are told in the order of their times
             return outcome(Verdict(self.history(self.region.roundest())))
         return outcome(Verdict(self.events, monitor=self.monitor))
@@ -326,10 +326,10 @@ INTERRUPTED = "interrupted"
 def left_over(forks: int, reasons: dict[str, int], at_most: int, ended: str | None = None) -> tuple[str, ...]:
     """What a search has not decided, a line each. `ended`: what ended it, where it was not its number of schedules."""
     forks = max(forks, ended is not None)  # the way that was being taken is one
-    why = ended or f"at most {at_most:,} schedules were to be explored"
-    beyond = [f"{_count(forks)} and what lies beyond ({why})"] if forks else []
-    return (*beyond, *(f"{reason} (at {_count(times)})" for reason, times in reasons.items()))
+    why = ended or f"--at-most {at_most} was reached"
+    beyond = [f"the search stopped early ({why}), leaving {_count(forks)} unexplored"] if forks else []
+    return (*beyond, *(f"the search skipped {_count(times)}, because {reason}" for reason, times in reasons.items()))
 
 
 def _count(forks: int) -> str:
-    return f"{forks:,} {'fork' if forks == 1 else 'forks'}"
+    return f"{forks:,} {'branch' if forks == 1 else 'branches'}"

@@ -34,7 +34,7 @@ Measure = tuple[Any, ...]
 
 
 class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
-    """The smallest scenario that was found, as a file's text and as a run of it; `tried` others were run."""
+    """The smallest scenario found: its YAML `text`, the `verdict` of its run, and how many candidates were `tried`."""
 
     text: str
     scenario: Scenario
@@ -47,7 +47,7 @@ class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def steps(self) -> int:
-        """Its steps and faults."""
+        """The number of steps, including faults."""
         return len(self.scenario.steps)
 
 
@@ -113,7 +113,7 @@ class _Search:
             found = self.shows(candidate)
             if found is not None:
                 return found
-        raise ShrinkError("the run could not be written out as a scenario of its own; 'failsim replay' repeats it")
+        raise ShrinkError("cannot convert this run to a standalone scenario; use 'failsim replay' to repeat it")
 
     def smallest(self, document: Document) -> Document:
         """Take every smaller proposal of every pass, until none is left."""
@@ -178,7 +178,7 @@ def _document(scenario: Scenario) -> tuple[Document, Path | None]:
     elif scenario.file:
         data = read_bytes(Path(scenario.file), scenario.file)
     else:
-        raise ShrinkError("a scenario that was built in Python has no YAML to shrink; write it as a file")
+        raise ShrinkError("cannot shrink a scenario that was built in Python; save it as a YAML file first")
     document: Document = compose(data, scenario.file or "<scenario>").data()
     return document, folder
 

@@ -21,13 +21,14 @@ from failsim.checkpoint.policy import Policy
 from failsim.explore.accounts import as_json, distinct, not_run
 from failsim.explore.executors import cores, processes
 from failsim.explore.interval import interval
-from failsim.explore.outcome import Batch, Outcome, Work, run_batch
+from failsim.explore.outcome import BUG, FORMER_BUG, Batch, Outcome, Work, run_batch
 from failsim.explore.record import Heading, Record
 from failsim.explore.votes import may_be_drawn
 from failsim.history.account import Entry
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
 from failsim.history.lines import digest
+from failsim.judge.expectations import without_detail
 from failsim.judge.result import decide
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import quiet_end
@@ -47,7 +48,7 @@ class SweepError(ValueError):
 
 
 class Share(msgspec.Struct, frozen=True, kw_only=True):
-    """In how many of the runs something happened, in which first, and how to see that one."""
+    """One outcome of a sweep: how many runs had it, and the seed and replay token of the first one."""
 
     count: int
     runs: int
@@ -56,16 +57,16 @@ class Share(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def share(self) -> float:
-        """The share of the runs."""
+        """The fraction of runs with this outcome."""
         return self.count / self.runs
 
     @property
     def ci95(self) -> tuple[float, float]:
-        """The exact 95 % interval of the share."""
+        """The exact 95% confidence interval of `share`."""
         return interval(self.count, self.runs)
 
     def to_json(self, *, estimated: bool) -> dict[str, Any]:
-        """Its part of `sweep --json`. `estimated`: whether the share is an estimate, which has an interval."""
+        """This outcome as it appears in `sweep --json`. `estimated`: include the confidence interval."""
         return {
             "count": self.count,
             "share": self.share,
@@ -76,9 +77,9 @@ class Share(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class SweptWrites(msgspec.Struct, frozen=True):
-    """What became of the writes of a label: shares by fate, and by cause.
+    """The outcomes of one label's writes, by fate and by cause.
 
-    Where the writes of one label had several fates in a run, these stand together: `kept+lost`.
+    Several fates in one run are joined, as in `kept+lost`.
     """
 
     fates: dict[str, Share]
@@ -86,10 +87,10 @@ class SweptWrites(msgspec.Struct, frozen=True):
 
 
 class Sweep(msgspec.Struct, frozen=True, kw_only=True):
-    """What N seeds came to. `failures`: each expectation that did not hold in every run.
+    """The result of running a scenario with seeds 0 to N-1.
 
-    `guided`: the shares are those of guided draws, no estimate of how often something happens. `left`: the lines
-    that scripts passed over in any run; `unresolved`: the same as data.
+    `guided`: the runs favored rare outcomes, so the shares are not probabilities. `left`: a line for each command that
+    could not be analyzed in some run. `unresolved`: the same commands as data.
     """
 
     scenario: Scenario
@@ -111,7 +112,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def passed(self) -> bool | None:
-        """Whether every expectation held in every run; None where none failed, but a line was passed over."""
+        """True if every run meets the expectations, False if one does not, None if inconclusive."""
         return decide(failures=self.failing, unresolved=self.left)
 
     def to_json(self) -> dict[str, Any]:
@@ -237,7 +238,7 @@ def _run(
             for each in done:
                 yield each.result()
     except BrokenExecutor as broken:
-        raise SweepError(f"a process that ran seeds is gone ({broken}); call it again, with --out it goes on") from None
+        raise SweepError(f"a worker process died ({broken}); run the sweep again (--out resumes it)") from None
     finally:
         for each in waiting if lent else ():
             each.cancel()
@@ -248,14 +249,14 @@ def _swept(work: Work, seeds: int, batches: list[Batch]) -> Sweep:
     counts: dict[Outcome, int] = {}
     firsts: dict[Outcome, int] = {}
     for batch in batches:
-        for seed, outcome in batch:
+        for seed, outcome in msgspec.structs.replace(batch, outcomes=tuple(map(_comparable, batch.outcomes))):
             if seed < seeds:
                 counts[outcome] = counts.get(outcome, 0) + 1
                 firsts[outcome] = min(firsts.get(outcome, seed), seed)
     assert sum(counts.values()) == seeds, f"{sum(counts.values())} of {seeds} seeds were counted"
     counted = _Counted(work, dict(sorted(counts.items(), key=lambda each: firsts[each[0]])), firsts)
     labels = dict.fromkeys(label for outcome in counted.counts for label, _, _ in outcome.writes)
-    unresolved = _unresolved(batches, seeds)
+    unresolved = _unresolved(work, batches, seeds)
     return Sweep(
         scenario=work.scenario,
         seeds=seeds,
@@ -271,13 +272,26 @@ def _swept(work: Work, seeds: int, batches: list[Batch]) -> Sweep:
     )
 
 
-def _unresolved(batches: list[Batch], seeds: int) -> dict[Entry, int]:
-    """The unresolved commands, each with the first seed that has it, in that order."""
+def _comparable(outcome: Outcome) -> Outcome:
+    """The outcome without the description of an unexpected anomaly, which a stored sweep may word differently."""
+    failures = (without_detail(line, outcome.anomalies) for line in outcome.failures)
+    return msgspec.structs.replace(outcome, failures=tuple(line.replace(FORMER_BUG, BUG) for line in failures))
+
+
+def _unresolved(work: Work, batches: list[Batch], seeds: int) -> dict[Entry, int]:
+    """The unresolved commands, each with the first seed that has it, in that order and in today's wording."""
     first: dict[Entry, int] = {}
     for batch in sorted(batches, key=lambda each: each.first):
         for entry, seed in batch.unresolved or ():
             first.setdefault(entry, seed)
-    return {entry: first[entry] for entry in distinct(first) if first[entry] < seeds}
+    again = {seed: work.judged(seed)[1] for seed in dict.fromkeys(first.values()) if seed < seeds}
+    found: dict[Entry, int] = {}
+    for stored, seed in first.items():
+        if seed < seeds:
+            same = [each for each in again[seed] if (each.step, each.location) == (stored.step, stored.location)]
+            for entry in same if same and stored not in same else [stored]:
+                found.setdefault(entry, seed)
+    return {entry: found[entry] for entry in distinct(found)}
 
 
 class _Counted:
@@ -308,8 +322,9 @@ class _Counted:
     def _token(self, outcome: Outcome) -> str:
         seed = self.firsts[outcome]
         if seed not in self._tokens:
-            if self.work.outcome(seed) != outcome:
-                raise SweepError(f"seed {seed} came to something else where it was swept; is another failsim there?")
+            if _comparable(self.work.outcome(seed)) != outcome:
+                hint = "use the same failsim version for all workers and for the --out folder"
+                raise SweepError(f"seed {seed} gave a different result when it was run again; {hint}")
             self._tokens[seed] = self.work.token(seed)
         return self._tokens[seed]
 

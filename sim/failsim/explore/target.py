@@ -87,7 +87,7 @@ class Anomalous(msgspec.Struct, frozen=True):
     @property
     def title(self) -> str:
         """The scenario's title."""
-        return f"Something is amiss: {self.kind}"
+        return f"The run has a {self.kind} anomaly"
 
     def expected(self, verdict: Verdict) -> Expected:
         """What the scenario expects, so that it holds in this run of it."""
@@ -131,7 +131,7 @@ def chosen(verdict: Verdict, stated: dict[str, Any], write: str | None) -> tuple
             return _of(verdict, number)
     if kinds:
         return Anomalous(kinds[0], kinds), None
-    raise ShrinkError("nothing is lost or stranded in this run, and nothing fails; name a write with --write LABEL")
+    raise ShrinkError("nothing to shrink: this run has no loss or failure; choose a write with --write LABEL")
 
 
 def _named(verdict: Verdict, write: str) -> tuple[Target, int | None]:
@@ -139,8 +139,8 @@ def _named(verdict: Verdict, write: str) -> tuple[Target, int | None]:
     if write.isdecimal() and int(write) in verdict.monitor.courses:
         numbers = [int(write)]
     if not numbers:
-        known = ", ".join(f"'{label}'" for label in verdict.fates) or "none has one"
-        raise ShrinkError(f"no write of this run is called '{write}'; labels: {known}")
+        known = ", ".join(f"'{label}'" for label in verdict.fates) or "none"
+        raise ShrinkError(f"unknown write '{write}'; labels in this run: {known}")
     return _of(verdict, numbers[0])
 
 

@@ -110,7 +110,7 @@ def unpack(token: str) -> Recipe:
     body = _body("".join(token.split()))
     names = body.names.split("\n") if body.names else []
     if len(names) != len(body.numbers):
-        raise TokenError("the token names choices and their numbers, and not as many of each; copy it whole")
+        raise TokenError("the replay token is damaged; copy the whole token")
     try:
         return Recipe(
             file=body.file,
@@ -124,16 +124,16 @@ def unpack(token: str) -> Recipe:
             history=body.history.hex(),
         )
     except (PackedError, ValueError) as error:
-        raise TokenError(f"the token holds what this version does not know: {error}") from None
+        raise TokenError(f"this version of failsim cannot read the replay token: {error}") from None
 
 
 def _body(token: str) -> _Body:
     shape = _SHAPE.match(token)
     if shape is None:
-        raise TokenError(f"{_shown(token)} is no replay token; one is '{VERSION}-' and letters, digits, '-' and '_'")
+        raise TokenError(f"{_shown(token)} is not a replay token; expected '{VERSION}-' followed by letters and digits")
     if shape[1] != VERSION:
-        raise TokenError(f"the token is of version '{shape[1]}'; this failsim reads '{VERSION}'")
-    mistyped = f"{_shown(token)} is mistyped or cut off (its checksum does not fit); copy it whole"
+        raise TokenError(f"token format '{shape[1]}' is not supported; this version of failsim reads '{VERSION}'")
+    mistyped = f"{_shown(token)} is mistyped or cut off (wrong checksum); copy the whole token"
     try:
         data = base64.urlsafe_b64decode(shape[2] + "=" * (-len(shape[2]) % 4))
     except binascii.Error:
@@ -144,7 +144,7 @@ def _body(token: str) -> _Body:
     try:
         return msgspec.msgpack.decode(inflate.decompress(data[_CHECKSUM:], _LONGEST), type=_Body)
     except (zlib.error, msgspec.MsgspecError):
-        raise TokenError(f"{_shown(token)} holds no run; copy a token that failsim printed") from None
+        raise TokenError(f"{_shown(token)} does not describe a run; copy a token that failsim printed") from None
 
 
 def _letters(data: bytes) -> str:

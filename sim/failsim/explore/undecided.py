@@ -63,7 +63,7 @@ class Moment:
         terms, constant = self.resolved()
         for variable, times in terms.items():
             if times != 1 or len(terms) > 1:
-                raise NotExact("a wait begins at a time that is a sum of several drawn ones")
+                raise NotExact("a wait starts at the sum of several variable times")
             return variable, constant
         return 0, constant
 
@@ -77,7 +77,7 @@ class Moment:
             elif times == -1 and not j:
                 j = symbol
             else:
-                raise NotExact("a comparison depends on the sum of several drawn times")
+                raise NotExact("a comparison depends on the sum of several variable times")
         return i, j, constant
 
     def within(self, region: Region, solution: Sequence[int]) -> int:
@@ -113,7 +113,7 @@ class Moment:
     def __mod__(self, divisor: int) -> int | Moment:
         """The remainder: how long ago the last beat was of those that come at this interval."""
         if not isinstance(divisor, int):
-            raise NotExact("beats come at an interval that is drawn from a window")
+            raise NotExact("a repeating timer has a variable interval")
         return self - self.path.multiple(*self.difference(), divisor)
 
     # --- comparisons --------------------------------------------------------------------------------------
@@ -144,10 +144,10 @@ class Moment:
     # --- what only a number has ---------------------------------------------------------------------------
 
     def _not_exact(self, *_: object) -> NoReturn:
-        raise NotExact("a drawn time is used for something else than waiting")
+        raise NotExact("a variable time is used in a calculation")
 
     def _no_rate(self, *_: object) -> NoReturn:
-        raise NotExact("a drawn time is counted at a rate (a clock that drifts, beats at a drawn interval)")
+        raise NotExact("a variable time is scaled by a drifting clock or a variable interval")
 
     __int__ = __index__ = __float__ = __str__ = __format__ = _not_exact
     __mul__ = __rmul__ = __truediv__ = __floordiv__ = __rtruediv__ = __rfloordiv__ = __rmod__ = _no_rate

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 class Location(Struct, frozen=True, order=True):
     """A line of a procedure, or of a file that it calls.
 
-    `file` is empty for the procedure itself. Otherwise `called_at` is the procedure's line that leads to the file.
+    `file` is empty for the main script. For a called file, `called_at` is the line of the main script that calls it.
     """
 
     line: int
@@ -27,15 +27,15 @@ class Location(Struct, frozen=True, order=True):
 
     @property
     def main_line(self) -> int:
-        """The line of the procedure itself."""
+        """The line in the main script."""
         return self.called_at if self.file else self.line
 
     def within(self, caller: Location) -> Location:
-        """This location in a nested shell, as seen from outside. Text that is in no file counts as its caller."""
+        """This location as reached through `caller`. Code that is not in a file takes the location of its caller."""
         return replace(self, called_at=caller.main_line) if self.file else caller
 
     def to_json(self) -> dict[str, Any]:
-        """`line` is always the procedure's own; `called_file` and `called_line` are added for another file."""
+        """The location as JSON: `line` in the main script, plus `called_file` and `called_line` if called."""
         return {"line": self.main_line, **({"called_file": self.file, "called_line": self.line} if self.file else {})}
 
 
@@ -52,10 +52,10 @@ class Status(StrEnum):
 
 
 class Entry(Struct, frozen=True, order=True):
-    """One command, as written, and the reason for its status.
+    """A command that could not be analyzed, was not reached, or relies on an assumption.
 
-    `remedy` tells the user which option would settle an unresolved command. `step` counts from 1; the driver sets it.
-    `code`: the kind of reason, where a program needs to know it.
+    `text`: the command as written. `why`: the reason. `remedy`: the option that would resolve it, if there is one.
+    `step`: the scenario's step, counted from 1. `code`: a stable name for the reason, if it has one.
     """
 
     status: Status

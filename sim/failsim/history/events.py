@@ -27,7 +27,7 @@ OPERATOR = "operator"
 
 
 class Change(StrEnum):
-    """What a write does: sets a value, creates a key, deletes a value or key."""
+    """The kind of write: set a value, create a key, or delete a value or key."""
 
     SET = "set"
     CREATE = "create"
@@ -35,7 +35,7 @@ class Change(StrEnum):
 
 
 class Trigger(StrEnum):
-    """Why a checkpoint is saved (KB 174070: added, changed while online, brought offline; and one of our own)."""
+    """Why a checkpoint is saved. KB 174070 documents added, change and offline; the others are failsim options."""
 
     ADDED = "added"
     CHANGE = "change"
@@ -45,14 +45,14 @@ class Trigger(StrEnum):
 
 
 class ErrorCode(msgspec.Struct, frozen=True):
-    """A Win32 error as the product reports it: `ERROR_FILE_NOT_FOUND`, 2."""
+    """A Win32 error by name and number, such as `ERROR_FILE_NOT_FOUND`, 2."""
 
     name: str
     number: int
 
 
 class GroupAtStart(msgspec.Struct, frozen=True):
-    """A group when time starts."""
+    """A role (group) at the start of the run."""
 
     owner: str
     preferred_owners: tuple[str, ...]
@@ -60,7 +60,7 @@ class GroupAtStart(msgspec.Struct, frozen=True):
 
 
 class ResourceAtStart(msgspec.Struct, frozen=True):
-    """A resource when time starts; `guid` names its folder on the quorum disk."""
+    """A resource at the start of the run. `guid` is the name of its folder on the quorum disk."""
 
     type: str
     group: str
@@ -71,7 +71,7 @@ class ResourceAtStart(msgspec.Struct, frozen=True):
 
 
 class CheckpointAtStart(msgspec.Struct, frozen=True):
-    """A checkpoint that was added and saved before time starts: file `number` of the resource's folder."""
+    """A checkpoint that was added and saved before the run. `number` identifies its file in the resource's folder."""
 
     resource: str
     key: KeyPath
@@ -80,7 +80,7 @@ class CheckpointAtStart(msgspec.Struct, frozen=True):
 
 
 class Event(msgspec.Struct, frozen=True, kw_only=True, tag_field="kind"):
-    """What all events have."""
+    """The fields that every event has."""
 
     id: int
     at: int
@@ -89,14 +89,14 @@ class Event(msgspec.Struct, frozen=True, kw_only=True, tag_field="kind"):
 
 
 class Begin(Event, frozen=True, kw_only=True, tag="begin"):
-    """The cluster as it stands when time starts, and what the scenario expects.
+    """The initial state of the cluster, and the scenario's expectations.
 
-    `registry`: the tree of each node's HKEY_LOCAL_MACHINE; `database`: the tree of `HKLM\\Cluster`.
-    `timing`: seconds by name, a pair of them for a window. `starts_at`: the local time of day, in seconds.
-    `release`: which release of the profile's generation. `quorum`: its model, and its witness if there is one.
-    `engine`: when the engine saves, by the scenario's words.
-    `networks`: the role of each network; one without a name where none is stated.
-    `assumed`: the resources whose checkpoints nobody has read: their images are taken to hold what the owner has.
+    `registry`: each node's HKEY_LOCAL_MACHINE tree. `database`: the tree of `HKLM\\Cluster`.
+    `timing`: each timer in seconds, or a pair of values for a range. `starts_at`: the local time of day, in seconds.
+    `release`: the Windows Server version. `quorum`: the quorum model, and the witness if there is one.
+    `engine`: the settings for when checkpoints are saved, named as in the scenario.
+    `networks`: the role of each network; one unnamed network if the scenario lists none.
+    `assumed`: the resources whose checkpoints could not be read and are assumed to match the owner node's registry.
     """
 
     format: int
@@ -129,10 +129,10 @@ class Begin(Event, frozen=True, kw_only=True, tag="begin"):
 
 
 class Command(Event, frozen=True, kw_only=True, tag="command"):
-    """A command was typed (or an application did its work); `step` counts the scenario's steps from 1.
+    """An operator or an application ran a command. `step` is the scenario's step, counted from 1.
 
-    Commands of one step are one transaction. `status` is the exit status, 0 for success.
-    `is_change`: the command belongs to a procedure (`expect.changes`) and does more than read.
+    The commands of one step form one transaction. `status` is the exit code, 0 for success.
+    `is_change`: the command is part of a procedure (`expect.changes`) and is not read-only.
     """
 
     text: str
@@ -146,7 +146,7 @@ class Command(Event, frozen=True, kw_only=True, tag="command"):
 
 
 class Completed(Event, frozen=True, kw_only=True, tag="completed"):
-    """A command that waited has ended; `command` is the id of its event."""
+    """A command that had to wait has finished. `command` is the ID of its `command` event."""
 
     command: int
     status: int
@@ -162,7 +162,7 @@ CHANGED_NOTHING = "changed nothing"
 
 
 class PassedOver(Event, frozen=True, kw_only=True, tag="passed-over"):
-    """A line of a procedure was not run, though it could change a registry, a service or the cluster."""
+    """A line of a procedure was not analyzed, although it could change a registry, a service or the cluster."""
 
     step: int
     line: int
@@ -171,10 +171,10 @@ class PassedOver(Event, frozen=True, kw_only=True, tag="passed-over"):
 
 
 class Write(Event, frozen=True, kw_only=True, tag="write"):
-    """One change to one value or key (`value` None) on one node; `command` is the id of its command's event.
+    """One change to one value or key (`value` is null) on one node. `command` is the ID of its `command` event.
 
-    `rejected`: the command failed and this is only what it intended. Below `HKLM\\Cluster`, `nodes` are those whose
-    copies of the cluster database have it from now on, and `logged` says whether the quorum log has it.
+    `rejected`: the command failed, so this change was only attempted. For keys under `HKLM\\Cluster`, `nodes` lists the
+    nodes whose copy of the cluster database received the change, and `logged` says whether it is in the quorum log.
     """
 
     write: int
@@ -190,21 +190,21 @@ class Write(Event, frozen=True, kw_only=True, tag="write"):
 
 
 class Notified(Event, frozen=True, kw_only=True, tag="notified"):
-    """A watch of the resource's checkpoint fired."""
+    """The cluster was notified of a change under the resource's checkpointed key."""
 
     resource: str
     key: KeyPath
 
 
 class WatchEnded(Event, frozen=True, kw_only=True, tag="watch-ended"):
-    """The checkpointed key was deleted while it was watched: a key that is made in its place is captured no more."""
+    """The checkpointed key was deleted while it was monitored. Changes to a re-created key are not saved."""
 
     resource: str
     key: KeyPath
 
 
 class SaveStarted(Event, frozen=True, kw_only=True, tag="save-started"):
-    """The key was read; `writes` are those whose data the image holds."""
+    """The cluster read the key in order to save it. `writes` lists the writes that the checkpoint will contain."""
 
     resource: str
     key: KeyPath
@@ -214,7 +214,7 @@ class SaveStarted(Event, frozen=True, kw_only=True, tag="save-started"):
 
 
 class Saved(Event, frozen=True, kw_only=True, tag="saved"):
-    """The image that `save` started is durable on the quorum disk."""
+    """The checkpoint is safely stored on the quorum disk. `save` is the ID of the `save-started` event."""
 
     resource: str
     key: KeyPath
@@ -225,7 +225,7 @@ class Saved(Event, frozen=True, kw_only=True, tag="saved"):
 
 
 class SaveFailed(Event, frozen=True, kw_only=True, tag="save-failed"):
-    """A save failed; the store holds what it held. `save` is None where the key could not even be read."""
+    """A save failed, and the stored checkpoint is unchanged. `save` is null if the key could not be read."""
 
     resource: str
     key: KeyPath
@@ -237,7 +237,7 @@ class SaveFailed(Event, frozen=True, kw_only=True, tag="save-failed"):
 
 
 class Restored(Event, frozen=True, kw_only=True, tag="restored"):
-    """The image replaced the local key; `undone` are the writes whose data it replaced here."""
+    """The cluster restored the checkpoint over the local key. `undone` lists the writes that this reverted."""
 
     resource: str
     key: KeyPath
@@ -247,7 +247,7 @@ class Restored(Event, frozen=True, kw_only=True, tag="restored"):
 
 
 class RestoreFailed(Event, frozen=True, kw_only=True, tag="restore-failed"):
-    """The local key was left alone."""
+    """A restore failed, and the local key is unchanged."""
 
     resource: str
     key: KeyPath
@@ -255,7 +255,7 @@ class RestoreFailed(Event, frozen=True, kw_only=True, tag="restore-failed"):
 
 
 class LocalChange(msgspec.Struct, frozen=True):
-    """A change that a node has and a checkpoint has not: a value is set or deleted, a key (`value` None) as well."""
+    """A change that is in a node's registry but not in the checkpoint. `value` is null for a change to a key."""
 
     key: KeyPath
     value: str | None
@@ -264,7 +264,7 @@ class LocalChange(msgspec.Struct, frozen=True):
 
 
 class Merged(Event, frozen=True, kw_only=True, tag="merged"):
-    """Before a restore, local changes go into a new image; `writes` are those whose data they are."""
+    """Local changes were merged into the checkpoint before a restore. `writes` lists the writes that made them."""
 
     resource: str
     key: KeyPath
@@ -273,7 +273,7 @@ class Merged(Event, frozen=True, kw_only=True, tag="merged"):
 
 
 class Quarantined(Event, frozen=True, kw_only=True, tag="quarantined"):
-    """Before a restore, the local changes that it undoes were kept in an undo `.reg` file on the quorum disk."""
+    """Local changes were backed up to a `.reg` file on the quorum disk before a restore reverted them."""
 
     resource: str
     key: KeyPath
@@ -283,20 +283,20 @@ class Quarantined(Event, frozen=True, kw_only=True, tag="quarantined"):
 
 
 class ResourceState(Event, frozen=True, kw_only=True, tag="resource-state"):
-    """The resource entered a state, by its documented name."""
+    """The resource changed state. `state` is the name that Microsoft documents."""
 
     resource: str
     state: str
 
 
 class ProcessStarted(Event, frozen=True, kw_only=True, tag="process-started"):
-    """The resource's own process began to run, from the registry as it stands."""
+    """The resource's process started and read the node's current registry."""
 
     resource: str
 
 
 class Misfit(msgspec.Struct, frozen=True):
-    """A value that a process cannot live with: what it found there (None: nothing), and what would have fitted."""
+    """A registry value that makes a process fail: the data `found` (null if missing) and the data `wanted`."""
 
     key: KeyPath
     value: str
@@ -305,8 +305,8 @@ class Misfit(msgspec.Struct, frozen=True):
 
 
 class ProcessEnded(Event, frozen=True, kw_only=True, tag="process-ended"):
-    """The resource's own process is gone; `reason`: stopped, died, killed (with its node or cluster service),
-    terminated (by its Resource Monitor, since it did not answer). `misfit`: what in its registry it died of.
+    """The resource's process ended. `reason`: stopped, died, killed (along with its node or Cluster service), or
+    terminated (by the Resource Monitor, for not responding). `misfit`: the registry value that made it fail, if any.
     """
 
     resource: str
@@ -315,7 +315,7 @@ class ProcessEnded(Event, frozen=True, kw_only=True, tag="process-ended"):
 
 
 class ResourceCreated(Event, frozen=True, kw_only=True, tag="resource-created"):
-    """The resource belongs to the cluster now, Offline in its group."""
+    """The resource was added to a group, in the Offline state."""
 
     resource: str
     group: str
@@ -324,56 +324,56 @@ class ResourceCreated(Event, frozen=True, kw_only=True, tag="resource-created"):
 
 
 class ResourceMoved(Event, frozen=True, kw_only=True, tag="resource-moved"):
-    """The resource is in another group of the same node now."""
+    """The resource moved to another group on the same node."""
 
     resource: str
     group: str
 
 
 class ResourceDeleted(Event, frozen=True, kw_only=True, tag="resource-deleted"):
-    """The resource belongs to the cluster no more; its checkpoints were removed before."""
+    """The resource was deleted from the cluster. Its checkpoints were removed first."""
 
     resource: str
 
 
 class GroupOwner(Event, frozen=True, kw_only=True, tag="group-owner"):
-    """The group has a new owner; or there is a new group, owned by this node."""
+    """The group has a new owner node, or was just created on that node."""
 
     group: str
     owner: str
 
 
 class NodeState(Event, frozen=True, kw_only=True, tag="node-state"):
-    """The node's cluster service: Up, Down, Paused, Joining (MSDN clusnode-state)."""
+    """The node's Cluster service changed state: Up, Down, Paused or Joining (MSDN clusnode-state)."""
 
     state: str
 
 
 class QuorumOwner(Event, frozen=True, kw_only=True, tag="quorum-owner"):
-    """A node reserved the quorum disk, or nobody has it (None)."""
+    """A node reserved the quorum disk. `owner` is null if no node has the reservation."""
 
     owner: str | None
 
 
 class Reservation(Event, frozen=True, kw_only=True, tag="reservation"):
-    """The node broke the reservation of the quorum disk, or asked for it and was granted it or refused.
+    """The node reset the quorum disk's reservation, or requested it and was granted or refused.
 
-    A renewal that changes nothing is none of these. Where votes are counted: it registered with the witness in order to
-    take it, defended it by throwing such a challenger out, preempted it, or was refused that.
+    Routine renewals are not recorded. With vote-based quorum, the node registered with the witness to challenge for it,
+    defended it by removing a challenger, preempted the owner, or was refused.
     """
 
     action: Literal["reset", "granted", "refused", "registered", "defended", "preempted"]
 
 
 class Regroup(Event, frozen=True, kw_only=True, tag="regroup"):
-    """These nodes are at this stage of a regroup."""
+    """These nodes reached this stage of a regroup, in which nodes agree on cluster membership."""
 
     stage: str
     nodes: tuple[str, ...]
 
 
 class View(Event, frozen=True, kw_only=True, tag="view"):
-    """Whom `nodes` take for the cluster from now on; `owner` has the quorum disk."""
+    """The `nodes` agreed on a new list of cluster `members`. `owner` is the node that has the quorum disk."""
 
     epoch: int
     members: tuple[str, ...]
@@ -382,23 +382,23 @@ class View(Event, frozen=True, kw_only=True, tag="view"):
 
 
 class Votes(Event, frozen=True, kw_only=True, tag="votes"):
-    """These nodes have a vote from now on, and the witness, if there is one, has or has not."""
+    """The quorum votes changed. `nodes` have a vote, and `witness` says whether the witness has one."""
 
     nodes: tuple[str, ...]
     witness: bool
 
 
 class Fault(Event, frozen=True, kw_only=True, tag="fault"):
-    """Something broke, or was mended; `parameters` by their names in the scenario."""
+    """A fault started or was repaired. `parameters` are named as in the scenario."""
 
     fault: str
     parameters: dict[str, str] = {}
 
 
 class CheckpointAdded(Event, frozen=True, kw_only=True, tag="checkpoint-added"):
-    """The key entered the resource's list, its first image durable. `nodes`, `logged`: as for a write.
+    """The key was added to the resource's checkpoints and saved for the first time. `nodes`, `logged`: as for `write`.
 
-    `loaded`: it is in the list of the database that was loaded; the image, if there is one, is as it was left.
+    `loaded`: the checkpoint appeared because a loaded copy of the cluster database lists it. Its file is unchanged.
     """
 
     resource: str
@@ -410,10 +410,10 @@ class CheckpointAdded(Event, frozen=True, kw_only=True, tag="checkpoint-added"):
 
 
 class CheckpointRemoved(Event, frozen=True, kw_only=True, tag="checkpoint-removed"):
-    """The key left the resource's list, its image is deleted. `nodes`, `logged`: as for a write.
+    """The key was removed from the resource's checkpoints, and its file deleted. `nodes`, `logged`: as for `write`.
 
-    `loaded`: it is not in the list of the database that was loaded. `image_left`: the image lies there as it was, for
-    that reason or since the disk refused to delete it.
+    `loaded`: the checkpoint disappeared because a loaded copy of the cluster database does not list it. `image_left`:
+    the file still exists, either for that reason or because the disk failed to delete it.
     """
 
     resource: str
@@ -426,8 +426,8 @@ class CheckpointRemoved(Event, frozen=True, kw_only=True, tag="checkpoint-remove
 
 
 class DatabaseLoaded(Event, frozen=True, kw_only=True, tag="database-loaded"):
-    """The node's copy of the cluster database was replaced by another one: the `sponsor`'s, when it joined, or, None,
-    that of the quorum disk, when it formed the cluster. `undone` are the writes whose data it replaced in this copy.
+    """The node replaced its copy of the cluster database: with the `sponsor` node's copy when joining, or with the copy
+    on the quorum disk when forming the cluster (`sponsor` is null). `undone` lists the writes that this reverted.
     """
 
     sponsor: str | None
@@ -437,9 +437,9 @@ class DatabaseLoaded(Event, frozen=True, kw_only=True, tag="database-loaded"):
 
 
 class DatabaseSaved(Event, frozen=True, kw_only=True, tag="database-saved"):
-    """The quorum disk holds the node's copy of the cluster database now: a checkpoint, and an empty log after it.
+    """The node saved its copy of the cluster database to the quorum disk and emptied the quorum log.
 
-    `writes` are those whose data it holds. Written where the disk held anything else.
+    `writes` lists the writes that the copy contains. The event is recorded only if the disk's contents changed.
     """
 
     trigger: Literal["formed", "node-down", "log-full", "interval"]
@@ -448,13 +448,13 @@ class DatabaseSaved(Event, frozen=True, kw_only=True, tag="database-saved"):
 
 
 class DatabaseDamaged(Event, frozen=True, kw_only=True, tag="database-damaged"):
-    """The quorum log, or the checkpoint that it goes on from, became unreadable: the disk says nothing any more."""
+    """The quorum log or the saved database became unreadable, so the quorum disk has no usable copy."""
 
     file: str
 
 
 class ImageDamaged(Event, frozen=True, kw_only=True, tag="image-damaged"):
-    """The newest image became unreadable; `left` is the version that a restore would use now, None for none."""
+    """The newest checkpoint file became unreadable. `left` is the version that a restore would now use, or null."""
 
     resource: str
     key: KeyPath
@@ -463,18 +463,18 @@ class ImageDamaged(Event, frozen=True, kw_only=True, tag="image-damaged"):
 
 
 class HiveFlushed(Event, frozen=True, kw_only=True, tag="hive-flushed"):
-    """The node's registry, as it stands now, is on its own disk."""
+    """The node's registry was flushed to its own disk."""
 
 
 class HiveReverted(Event, frozen=True, kw_only=True, tag="hive-reverted"):
-    """The node's registry fell back: to its last flush (power loss) or to its setup (its disk is gone)."""
+    """The node's registry reverted to its last flush (after a power loss) or to its initial state (after disk loss)."""
 
     to: Literal["flush", "setup"]
     undone: tuple[int, ...] = ()
 
 
 class EventLog(Event, frozen=True, kw_only=True, tag="event-log"):
-    """An entry in the system event log of the node; `stamp`: the time that the node's own clock showed, as `at`."""
+    """An entry in the node's System event log. `stamp` is the time on the node's own clock, in the same unit as `at`."""
 
     source: str
     event_id: int
@@ -483,7 +483,7 @@ class EventLog(Event, frozen=True, kw_only=True, tag="event-log"):
 
 
 class End(Event, frozen=True, kw_only=True, tag="end"):
-    """The run ended; `unfinished` names the steps that did not complete, or were not run for that."""
+    """The run ended. `unfinished` lists the steps that did not complete, and those that were skipped as a result."""
 
     reason: Literal["until", "interrupted"]
     unfinished: tuple[str, ...] = ()

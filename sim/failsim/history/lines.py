@@ -51,13 +51,13 @@ def _events(lines: Sequence[bytes]) -> Iterator[AnyEvent]:
     for number, line in enumerate(lines, 1):
         if not line:
             if number != len(lines):
-                raise HistoryError(f"line {number} is empty; each line is an event")
+                raise HistoryError(f"line {number} is empty; expected one event per line")
             return
         try:
             yield _event(msgspec.json.decode(line))
         except (msgspec.MsgspecError, ValueError, KeyError, TypeError, AttributeError) as error:
-            raise HistoryError(f"line {number} is no event: {error}") from None
-    raise HistoryError("the last line has no end; the history was cut")
+            raise HistoryError(f"line {number} is not a valid event: {error}") from None
+    raise HistoryError("the last line is incomplete; the history file is truncated")
 
 
 def plain(event: AnyEvent, only: Iterable[str] | None = None) -> dict[str, Any]:

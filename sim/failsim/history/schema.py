@@ -20,7 +20,7 @@ Schema = dict[str, Any]
 SECONDS: Schema = {"type": "number", "minimum": 0, "description": "simulated time in seconds since the cluster formed"}
 HEX: Schema = {"type": "string", "pattern": "^([0-9a-f]{2}( [0-9a-f]{2})*)?$"}
 DATA: Schema = {
-    "description": "a number is a REG_DWORD, a text REG_SZ, a list REG_MULTI_SZ; else the type and its bytes in hex",
+    "description": "REG_DWORD as a number, REG_SZ as a string, REG_MULTI_SZ as a list; otherwise type and hex bytes",
     "anyOf": [
         {"type": "integer", "minimum": 0, "maximum": 0xFFFFFFFF},
         {"type": "string"},
@@ -30,7 +30,7 @@ DATA: Schema = {
     ],
 }
 TREE: Schema = {
-    "description": "a key: its values, its keys; what is empty is left out",
+    "description": "a key with its values and subkeys; empty fields are omitted",
     "type": "object",
     "properties": {
         "values": {"type": "object", "additionalProperties": {"$ref": "#/$defs/Value"}},

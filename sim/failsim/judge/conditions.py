@@ -17,10 +17,10 @@ class OtherOwner(Struct, frozen=True):
 
 
 class OwnerCondition(Struct, frozen=True, kw_only=True):
-    """The procedure passes when `owner` owns `role`, and not with the `others`. `untried`: owners that were left out.
+    """A pass that depends on the owner node: the procedure passes if `owner` owns `role`, but not with the `others`.
 
-    `guard`: the line to add. In a script it stops the run on any other owner; in a ticket it says where to type.
-    `shell`: the shell that a script's guard is written for.
+    `untried`: owners that were not checked. `guard`: the line to add. In a script, it stops the run on any other owner;
+    in a ticket, it says where to run the commands. `shell`: the shell that a script's guard is written for.
     """
 
     role: str
@@ -32,7 +32,7 @@ class OwnerCondition(Struct, frozen=True, kw_only=True):
     shell: TargetShell | None = None
 
     def to_json(self) -> dict[str, Any]:
-        """Its entry under `owner_conditions`."""
+        """The condition as it appears under `owner_conditions`."""
         return {
             "role": self.role,
             "owner": self.owner,

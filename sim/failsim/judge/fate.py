@@ -194,66 +194,66 @@ class Reason(msgspec.Struct, frozen=True):
 REASONS = (
     Reason(
         Cause.WATCH_ENDED,
-        "on the hosting node while online, but the checkpointed key was deleted there, by it or before, and nothing of "
-        "it is captured any more",
+        "The resource was online on this node, but this write or an earlier one deleted the checkpointed key, so the "
+        "cluster stopped monitoring it.",
         lambda case: case.here == 0 and case.resource in case.course.unwatched and not case.course.savers,
     ),
     Reason(
         Cause.UNSAVED,
-        "on the hosting node while online, but the node, its cluster service or the resource went down before a save "
-        "completed",
+        "The resource was online on this node, but the node, its Cluster service or the resource went down before the "
+        "save completed.",
         lambda case: case.here == 0 and case.resource in case.course.outrun,
     ),
     Reason(
         Cause.UNFLUSHED,
-        "and stood there, but the node lost power before its own hive had been flushed, and no checkpoint had it",
+        "The node lost power before it flushed the write to its own disk, and no checkpoint contained the write.",
         lambda case: case.unflushed,
     ),
     Reason(
         Cause.SHARED_KEY,
-        "and saved, but another resource that checkpoints the same or an overlapping key restored its own image over "
-        "it, or will",
+        "The write was saved, but another resource checkpoints the same or an overlapping key, and its restore "
+        "reverted the write or will revert it.",
         lambda case: case.overruled,
     ),
     Reason(
         Cause.CHECKPOINT_DAMAGED,
-        "and saved, but the image was later damaged, or its file removed",
+        "The write was saved, but the checkpoint file was later damaged or removed.",
         lambda case: case.course.damaged is not None,
     ),
     Reason(
         Cause.RESTORE_FAILED,
-        "and saved, but the restore failed on the node that hosts the resource now (event 1024)",
+        "The write was saved, but the restore failed on the current owner node (event 1024).",
         lambda case: case.unrestored,
     ),
     Reason(
         Cause.CHECKPOINT_ROLLED_BACK,
-        "and saved, or while no checkpoint covered it, but the checkpoint was later taken anew from a registry that "
-        "did not have it",
+        "The write was saved, or made while no checkpoint covered it. The checkpoint was later overwritten from a "
+        "registry that did not contain the write.",
         lambda case: case.course.displaced is not None,
     ),
     Reason(
         Cause.SAVE_FAILED,
-        "in time, but could not be saved: the quorum disk refused, or the checkpointed key itself was gone",
+        "The save failed: the quorum disk rejected it, or the checkpointed key no longer existed.",
         lambda case: case.course.failed is not None or case.resource in case.course.unread,
     ),
     Reason(
         Cause.PENDING_EDIT,
-        "on the hosting node in the gap of a transition in which nothing would save it",
+        "The resource was coming online or going offline on this node, at a point where the cluster does not save.",
         lambda case: case.here == 1,
     ),
     Reason(
         Cause.WRONG_NODE,
-        "on a node other than the one on which the resource was online",
+        "The write was made on a passive node while the resource was online on another node.",
         lambda case: case.elsewhere,
     ),
     Reason(
         Cause.OFFLINE_EDIT,
-        "while the resource was online on no node",
+        "The resource was not online on any node.",
         lambda case: case.here != 0,
     ),
     Reason(
         Cause.UNSAVED,
-        "on the hosting node while online, and nothing saved it: an engine that does not watch",
+        "The resource was online on this node, but the engine is configured not to save changes as they happen.",
         lambda case: True,
     ),
 )
@@ -269,4 +269,4 @@ def cause_of(monitor: Monitor, course: Course, resource: str) -> Cause:
 def causes() -> str:
     """The table of causes, as the documentation shows it."""
     rows = (f"| `{reason.cause}` | {reason.when} |" for reason in REASONS)
-    return "\n".join(("| cause | the write was made |", "| --- | --- |", *rows))
+    return "\n".join(("| Cause | What happened |", "| --- | --- |", *rows))

@@ -419,20 +419,20 @@ def watched(history: Sequence[AnyEvent]) -> Monitor:
     monitor = Monitor(begin)
     for event in history[1:]:
         if monitor.take(event) != event:
-            raise HistoryError(f"event {event.id} ({type(event).__name__}) does not follow from those before it")
+            raise HistoryError(f"event {event.id} ({type(event).__name__}) is inconsistent with the earlier events")
     return monitor
 
 
 def check_whole(history: Sequence[AnyEvent]) -> None:
     """Raise HistoryError unless the history goes from `begin` to `end` without a gap, in order of time."""
     if not history or not isinstance(history[0], events.Begin):
-        raise HistoryError("a history begins with its 'begin' event; this one does not")
+        raise HistoryError("the history must start with a 'begin' event")
     if not isinstance(history[-1], events.End):
-        raise HistoryError("a history ends with its 'end' event; this one was cut")
+        raise HistoryError("the history has no 'end' event; the file is truncated")
     at = 0
     for number, event in enumerate(history, 1):
         if event.id != number:
-            raise HistoryError(f"event {event.id} stands where event {number} should; something was taken out")
+            raise HistoryError(f"expected event {number}, found event {event.id}; events are missing or out of order")
         if event.at < at:
             raise HistoryError(f"event {event.id} is earlier than the one before it")
         at = event.at

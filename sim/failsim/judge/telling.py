@@ -10,12 +10,40 @@ from failsim.registry import as_typed
 MANY = 10
 """More than this of a kind are nothing that people type or read one by one."""
 
+DEFAULT_TIMING = "the default timing (as in 'failsim run')"
+
 
 def clock(at: int) -> str:
     """A time for people: seconds."""
     seconds = at / 1_000_000
     text = f"{seconds:.3f}".rstrip("0").rstrip(".")
     return f"{text} s"
+
+
+def seconds(time: float) -> str:
+    """A time in seconds, exact to the microsecond."""
+    return f"{time:.6f}".rstrip("0").rstrip(".") + " s"
+
+
+def choice(name: str) -> str:
+    """The readable name of a time that can vary: `step/2/1` is `step 2`."""
+    match name.split("/"):
+        case ["step", number, _]:
+            return f"step {number}"
+        case ["may", number, "at", count]:
+            return f"entry {number} of 'may:'{_occurrence(count)}"
+        case [("for" | "quorum-slow" | "pace") as kind, step, count]:
+            what = {"for": "the duration of", "quorum-slow": "the disk delay in", "pace": "the pause in"}[kind]
+            return f"{what} {step}{_occurrence(count)}"
+        case [timer, subject, *_, count]:
+            return f"{timer} for {subject}{_occurrence(count)}"
+        case [timer, count]:
+            return f"{timer}{_occurrence(count)}"
+    return name
+
+
+def _occurrence(count: str) -> str:
+    return "" if count == "1" else f" (occurrence {count})"
 
 
 def enumerated(names: Sequence[str]) -> str:

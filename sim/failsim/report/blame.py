@@ -7,7 +7,9 @@ from typing import Any
 
 from failsim.judge.advice import GONE
 from failsim.judge.expectations import MASKED
+from failsim.judge.telling import DEFAULT_TIMING
 from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.report.summary import counted
 from failsim.report.terminal import STYLES, command, printable, say, signs
 from rich.console import Console
 from rich.text import Text
@@ -17,29 +19,30 @@ def show_blame(verdict: Verdict, found: Mapping[str, dict[str, Any] | None], out
     """What was lost, by label, with its change as `Cure.to_json` writes it."""
     sign = signs(out)
     for write in masked(verdict):
-        say(out, f"{sign['bad']} {write.label}: {MASKED}; no change is searched for it", style="bold red", hang=2)
+        say(out, f"{sign['bad']} {write.label}: {MASKED}; no fix was searched for", style="bold red", hang=2)
     for line in verdict.undecided:
-        say(out, f"Not decided: {line}", style="yellow", hang=2)
+        say(out, f"Inconclusive: {line}", style="yellow", hang=2)
     if not (found or masked(verdict) or verdict.unresolved):
-        say(out, f"{sign['ok']} no labelled write is lost or stranded", style="green")
+        say(out, f"{sign['ok']} No labeled write is lost or stranded.", style="green")
     for label, cure in found.items():
         lost = next(write for write in verdict.writes[label] if write.fate in GONE)
         cause = f" ({lost.cause})" if lost.cause else ""
         head = Text.assemble(
             (f"{sign['dot']} ", STYLES[lost.fate]),
             (printable(label, out), "bold"),
-            (f" {lost.fate.upper()}{cause}", STYLES[lost.fate]),
+            (f" {lost.fate}{cause}", STYLES[lost.fate]),
         )
         out.print(head, soft_wrap=True)
         command(out, lost.command, indent=2)
         if cure is None:
             fix = verdict.rules.implicit_deletes.fix(lost.id)
-            say(out, f"Fix: {fix}." if fix else "No change that was tried would have kept it.", indent=2)
+            say(out, f"Fix: {fix}." if fix else "No fix was found.", indent=2)
         else:
-            say(out, f"would have been kept {cure['change']}", indent=2)
+            say(out, f"The change would have been kept {cure['change']}.", indent=2, hang=2)
             say(out, extent(cure["verified"]), indent=2, hang=2, style="dim")
             if cure["smaller"]:
-                say(out, f"smaller, and not in every schedule: {cure['smaller']}", indent=2, hang=2, style="dim")
+                smaller = f"It would also have been kept {cure['smaller']}, but that is not verified for every timing."
+                say(out, smaller, indent=2, hang=2, style="dim")
 
 
 def masked(verdict: Verdict) -> list[WriteVerdict]:
@@ -51,7 +54,7 @@ def extent(verified: dict[str, Any]) -> str:
     """How far a change holds beyond its run, from what `Verified.to_json` writes."""
     schedules, breaks = verified["schedules"], verified["breaks"]
     if breaks is not None:
-        return f"holds in this schedule, and not in another: {'; '.join(breaks) or 'the run without a seed'}"
+        return f"This fix works with this timing, but fails with another: {'; '.join(breaks) or DEFAULT_TIMING}."
     if not verified["complete"]:
-        return f"holds in this schedule and in {schedules:,} that were checked; not checked beyond"
-    return "verified: there is no other schedule" if schedules == 1 else f"verified over all {schedules:,} schedules"
+        return f"This fix works with the {counted(schedules, 'timing')} checked. Other timings were not checked."
+    return f"Verified for every possible timing ({schedules:,} checked)."

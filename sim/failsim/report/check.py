@@ -6,33 +6,42 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from failsim.history.account import Location
-from failsim.history.verdict import Fate
+from failsim.history.expect import PROCEDURE, Expect
+from failsim.judge.telling import DEFAULT_TIMING, choice, seconds
 from failsim.judge.verdict import Verdict, WriteGroup
-from failsim.report.terminal import NOTHING_EXPECTED, STYLES, command, replay, say, signs
+from failsim.report.explored import conclude, fate_style, is_expected_loss, show_left
+from failsim.report.summary import Tokens, counted
+from failsim.report.terminal import command, say, signs
 from rich.console import Console
 
 Document = dict[str, Any]
 Told = Callable[[str], Verdict]
 """The run that a token means."""
 
+EVERY_TIMING = "with any possible timing"
 
-def show_check(document: Document, told: Told, out: Console) -> None:
+
+def show_check(
+    document: Document, told: Told, out: Console, expect: Expect = PROCEDURE, *, verbose: bool = False
+) -> None:
     """The whole result, from its JSON document; `told` runs a schedule again for its story."""
     say(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""
-    every = "every schedule within its bounds" if document["complete"] else "schedules within its bounds, not all"
-    say(out, f"{file}{every}, {_count(document['schedules'])}", style="dim")
+    say(out, f"{file}{_count(document['schedules'])} checked", style="dim")
     for line in bounds(document["bounds"]):
         say(out, line, indent=2, hang=2, style="dim")
-    for label, writes in document["writes"].items():
+    tokens = Tokens(out, verbose=verbose)
+    for label in document["writes"]:
         out.print()
-        _label(label, writes, document, told, out)
+        _label(label, document, expect, told, tokens, out)
     if not document["writes"]:
         out.print()
-        unlabelled = "No step has a label; 'as: edit' below one tells what becomes of its writes."
-        say(out, "No schedule writes to a registry." if document.get("changes") else unlabelled, style="yellow")
+        unlabeled = "No step has a label. Add one, such as 'as: edit', to see what happens to that step's changes."
+        say(out, "No registry change was made." if document.get("changes") else unlabeled, style="yellow")
     out.print()
-    _outcome(document, out)
+    _outcome(document, tokens, out)
+    fates = {label: writes["fates"] for label, writes in document["writes"].items()}
+    conclude(document, fates, expect, EVERY_TIMING, out)
 
 
 def bounds(within: Document) -> Iterator[str]:
@@ -40,111 +49,100 @@ def bounds(within: Document) -> Iterator[str]:
     held = within.get("choices", {})
     for name, (low, high) in within["windows"].items():
         if f"{name}/1" not in held or not name.startswith(("step/", "for/", "quorum-slow/")):
-            yield f"{name} from {low:g} s to {high:g} s"
+            yield f"{'the time of ' * name.startswith('step/')}{choice(f'{name}/1')} varies from {_span(low, high)}"
     for number, may in enumerate(within["may"], 1):
         told = [str(may[part]) for part in ("do", "fault", "node", "resource") if may.get(part)]
         told += [f"{name} {value}" for name, value in may.get("parameters", {}).items()]
-        when = "as pinned" if any(name.startswith(f"may/{number}/") for name in held) else "at any time"
-        yield f"at most {may['at_most']} x {' '.join(told)}, {when}"
-    yield from (f"pinned: {name} is {value}" for name, value in held.items())
+        fixed = any(name.startswith(f"may/{number}/") for name in held)
+        often = "once" if may["at_most"] == 1 else f"up to {may['at_most']} times"
+        when = "as set under 'choices:'" if fixed else "at any moment"
+        yield f"'{' '.join(told)}' can happen {often}, {when}"
+    yield from (f"set under 'choices:': {name} = {value}" for name, value in held.items())
     if "until" in within:
         until = within["until"]
-        rest = "60 s after its last step, and not before the cluster has come to rest"
+        rest = "60 s after the last step, or later if the cluster is still busy"
         yield f"each run ends {rest if until is None else f'at {until:g} s'}"
+
+
+def _span(low: float, high: float) -> str:
+    return f"{seconds(low)} to {seconds(high)}"
 
 
 def would_finish(within: Document) -> Iterator[str]:
     """What multiplies the schedules, and can be left out or stated."""
     strikes = sum(may["at_most"] for may in within["may"])
     if strikes > 1:
-        yield f"one fault at a time, in a scenario each, not {strikes} together"
+        yield f"check one fault per scenario instead of {strikes} together"
     windows = [name for name in within["windows"] if f"{name}/1" not in within.get("choices", {})]
     if windows:
-        yield f"a time in place of a window ({', '.join(windows[:3])}{' and others' if len(windows) > 3 else ''})"
+        names = ", ".join(choice(f"{name}/1") for name in windows[:3]) + " and others" * (len(windows) > 3)
+        yield f"use a fixed time instead of a range for {names}"
     if within["may"] and within.get("until") is None:
-        yield "fewer steps at once: check the first half of the procedure, then the second"
+        yield "check each half of the procedure separately"
 
 
-def _label(label: str, writes: Document, document: Document, told: Told, out: Console) -> None:
-    sign = signs(out)
+def _label(label: str, document: Document, expect: Expect, told: Told, tokens: Tokens, out: Console) -> None:
+    writes, total = document["writes"][label], _count(document["schedules"])
     fates = writes["fates"]
-    head = f"{sign['dot']} {label} {heading(writes, complete=document['complete'])}"
-    if not fates:
-        say(out, head, style="yellow")
-        return
-    say(out, head, style=_style(writes["always"] or ""))
+    marks = {fate: ", as expected" * is_expected_loss(expect, label, fate, writes["causes"]) for fate in fates}
+    head = f"{label} {heading(writes, complete=document['complete'])}"
+    only = next(iter(fates)) if len(fates) == 1 and not writes["without"] else ""
+    say(out, f"{signs(out)['dot']} {head}{marks.get(only, '')}", style=fate_style(writes["always"] or ""))
     for fate, shown in fates.items():
-        _fate(label, fate, shown, document, told, out)
-    if writes["without"]:
-        say(out, f"its step made no write in {_count(writes['without'])}", indent=2, hang=2)
+        if not only:
+            share = f"{fate}{marks[fate]}{',' * bool(marks[fate])} in {shown['schedules']:,} of {total}"
+            say(out, f"{share}, for example:", indent=2, hang=2, style=fate_style(fate))
+        for line in shown["departures"] or ([] if only else [DEFAULT_TIMING]):
+            say(out, f"{signs(out)['arrow']} {line}", indent=4, hang=len(signs(out)["arrow"]) + 1)
+        if shown["replay"]:
+            verdict = told(shown["replay"])
+            _explain(verdict, label, out)
+            if verdict.failures:
+                tokens.show(shown["replay"], indent=4)
+    if fates and writes["without"]:
+        say(out, f"makes no change in {writes['without']:,} of {total}", indent=2, hang=2)
 
 
 def heading(writes: Document, *, complete: bool) -> str:
     """What is said of a label's writes as a whole."""
     fates = writes["fates"]
     if not fates:
-        return "MAKES NO WRITE in any schedule" if complete else "made NO WRITE so far"
+        return "never changes the registry" if complete else "made no registry change in the timings checked"
     if writes["always"] is not None:
-        return f"is ALWAYS {writes['always'].upper()}"
-    if len(fates) == 1 and not complete:
-        return f"was {next(iter(fates)).upper()} so far"
-    return "DEPENDS on the schedule"
+        return f"is always {writes['always']}"
+    if len(fates) == 1 and not complete and not writes["without"]:
+        return f"is {next(iter(fates))} in the timings checked"
+    return "depends on the timing"
 
 
-def _fate(label: str, fate: str, shown: Document, document: Document, told: Told, out: Console) -> None:
-    of = f"{shown['schedules']:,} of {_count(document['schedules'])}"
-    say(out, f"{fate} in {of}; the shortest:", indent=2, hang=2, style=_style(fate))
-    sign = signs(out)
-    for line in shown["departures"] or ["the run without a seed"]:
-        say(out, f"{sign['arrow']} {line}", indent=4, hang=2 if sign["arrow"] == "→" else 3)
-    if not shown["replay"]:
-        return
-    group = told(shown["replay"]).writes[label]
+def _explain(verdict: Verdict, label: str, out: Console) -> None:
+    """Print why the label's writes do not survive in this run, and the fix."""
+    group = verdict.writes[label]
     assert isinstance(group, WriteGroup), f"{label} is {group!r}"
-    if not all(write.survives for write in group):
-        for sentence in group.why:
-            say(out, f"{sign['bullet']} {sentence}", indent=4, hang=2)
-        if group.advice:
-            say(out, group.advised.heading(group.fate), indent=6, style="bold")
-            for line in group.advice:
-                command(out, line, indent=8)
-    replay(out, shown["replay"], indent=4)
+    if all(write.survives for write in group):
+        return
+    for sentence in group.why:
+        say(out, f"{signs(out)['bullet']} {sentence}", indent=4, hang=2)
+    if group.advice:
+        say(out, group.advised.heading(group.fate), indent=4, style="bold")
+        for line in group.advice:
+            command(out, line, indent=6)
 
 
-def _outcome(document: Document, out: Console) -> None:
-    sign = signs(out)
+def _outcome(document: Document, tokens: Tokens, out: Console) -> None:
     for failure in document["failures"]:
-        say(out, f"{sign['bad']} {failure}", style="bold red", hang=2)
-    if document["counterexample"]:
-        say(out, "The shortest schedule that is not as expected:")
-        replay(out, document["counterexample"], indent=4)
-    _account(document, out)
+        say(out, f"{signs(out)['bad']} {failure}", style="bold red", hang=2)
+    tokens.show(document["counterexample"] or "", indent=2)
+    show_left(document, out)
     unfinished = len(document["left"]) > len(document.get("passed_over", ()))  # no search resolves a command
-    if unfinished and (cures := list(would_finish(document["bounds"]))):
-        say(out, f"What would make it finish: {'; or '.join(cures)}.", style="yellow", hang=2)
-    if document["passed"] and not document["expected"]:
-        say(out, NOTHING_EXPECTED, style="yellow")
-    elif document["passed"] and (unjudged := document.get("unjudged")):
-        lost = f"the writes of {', '.join(unjudged)} do not always survive, and 'expect:' does not cover them"
-        say(out, f"No stated expectation fails, but {lost}. Add 'changes: survive' there.", style="yellow", hang=2)
-    elif document["passed"] and not all(each["passed"] for each in document.get("disturbed", {}).values()):
-        say(out, "Without a disturbance, nothing is lost in any schedule.", hang=2)
-    elif document["passed"]:
-        say(out, f"{sign['ok']} every expectation holds in every schedule: there is no other", style="green", hang=2)
-        if not document["bounds"]["may"]:
-            say(out, "No fault was tried but those of the steps; 'may:' names what could strike at any time.", hang=2)
-
-
-def _account(document: Document, out: Console) -> None:
-    """What is not decided and how to settle it, what no schedule reaches, and what is assumed."""
-    for left in document["left"]:
-        say(out, f"Not decided: {left}", style="yellow", hang=2)
-    for entry in document.get("passed_over", ()):
-        if "remedy" in entry:
-            say(out, f"To settle {_where(entry)}: {entry['remedy']}", indent=2, hang=2)
-    for title, key in (("Not reached in any schedule", "not_reached"), ("Assumed", "assumptions")):
+    if unfinished and (ways := list(would_finish(document["bounds"]))):
+        say(out, f"To make the check finish, {', or '.join(ways)}.", style="yellow", hang=2)
+    for title, key in (("Never reached", "not_reached"), ("Assumed", "assumptions")):
         for entry in document.get(key, ()):
-            say(out, f"{title}: {_where(entry)}: {entry['text']} ({entry['why']})", style="yellow", hang=2)
+            where = f"{_where(entry)}: " if entry["line"] else ""
+            say(out, f"{title}: {where}{entry['text']} ({entry['why']})", style="yellow", hang=2)
+    if document["passed"] and document["expected"] and not document["bounds"]["may"]:
+        say(out, "Only faults listed in the steps were simulated. Use 'may:' to add faults at any moment.", hang=2)
 
 
 def _where(entry: Document) -> str:
@@ -152,51 +150,5 @@ def _where(entry: Document) -> str:
     return str(Location(entry["called_line"], entry["called_file"]) if called else Location(entry["line"]))
 
 
-def show_disturbed(documents: dict[str, Document], out: Console) -> None:
-    """What comes of the change where it is disturbed at any time, by one thing at a time: from a check of each."""
-    sign = signs(out)
-    out.print()
-    say(out, "Disturbed at any time, by one thing at a time:", style="bold")
-    for what, document in documents.items():
-        of = _count(document["schedules"])
-        if document["passed"]:
-            say(out, f"{sign['ok']} {what}: nothing is lost, {of}", style="green", hang=2)
-            continue
-        if document["passed"] is None:
-            say(out, f"{what}: nothing is lost so far, {of}", style="yellow", hang=2)
-        else:
-            say(out, f"{sign['bad']} {what}:", style="bold red", hang=2)
-        gone = [
-            (label, fate, shown)
-            for label, writes in document["writes"].items()
-            for fate, shown in writes["fates"].items()
-            if not all(each.survives or each is Fate.REJECTED for each in map(Fate, fate.split("+")))
-        ]
-        for label, fate, shown in gone:
-            _disturbed(label, fate, shown, of, out)
-        if not gone and document["counterexample"]:  # such as a superseded write that hides a loss
-            for failure in document["failures"]:
-                say(out, failure, indent=2, hang=2)
-            replay(out, document["counterexample"], indent=4)
-        for label, writes in document["writes"].items():
-            if writes["without"]:
-                say(
-                    out, f"{label} makes no write in {writes['without']:,} of {of}: look what it said", indent=2, hang=2
-                )
-        for left in document["left"]:
-            say(out, f"Not decided: {left}", indent=2, style="yellow", hang=2)
-
-
-def _disturbed(label: str, fate: str, shown: Document, of: str, out: Console) -> None:
-    say(out, f"{label} is {fate.upper()} in {shown['schedules']:,} of {of}; the shortest:", indent=2, hang=2)
-    for line in shown["departures"]:
-        say(out, f"{signs(out)['arrow']} {line}", indent=4, hang=2)
-    replay(out, shown["replay"], indent=4)
-
-
-def _style(fate: str) -> str:
-    return STYLES[Fate(fate)] if fate in list(Fate) else "yellow"
-
-
 def _count(number: int) -> str:
-    return f"{number:,} {'schedule' if number == 1 else 'schedules'}"
+    return counted(number, "timing")

@@ -5,17 +5,20 @@ Each cell shows what becomes of a label's writes anywhere in it: the fate's lett
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from itertools import combinations
 from typing import Any
 
+from failsim.explore.lossmap import LossMap
+from failsim.history.expect import Expect
 from failsim.history.verdict import Fate
+from failsim.judge.telling import seconds
+from failsim.report.explored import is_expected_loss, show_left
+from failsim.report.regions import ANYWHERE, words
 from failsim.report.terminal import STYLES, say, signs
 from rich.console import Console
 from rich.text import Text
 
 Document = dict[str, Any]
-Cells = Sequence[Sequence[set[tuple[tuple[str, str], ...]]]]
-"""By row and column what can become of the writes there."""
 
 LETTERS = {
     Fate.KEPT: ".",
@@ -28,19 +31,19 @@ LETTERS = {
     Fate.REJECTED: "r",
 }
 
+DIRECTIONS = ("left to right", "bottom to top")
+
 MANY = 12
 """More regions than this are for machines: `--json` has them."""
 
 
-def show_map(document: Document, cells: Cells, out: Console) -> None:
-    """The whole map, from its JSON document and the cells of its picture."""
+def show_map(drawing: LossMap, out: Console) -> None:
+    """The picture of each label, the regions, and what fails or is incomplete."""
+    document, cells = drawing.to_json(), drawing.cells(max(20, min(60, out.width - 4)), 24)
     say(out, document["scenario"], style="bold")
-    windows = list(document["windows"].items())
-    (name, (low, high)), *others = windows
-    say(out, f"across: {name} from {low:g} s to {high:g} s", style="dim")
-    for other, (least, most) in others:
-        say(out, f"up: {other} from {least:g} s to {most:g} s", style="dim")
-    labels = list(dict.fromkeys(label for region in document["regions"] for label in region["fates"]))
+    for direction, (name, (low, high)) in zip(DIRECTIONS, document["windows"].items(), strict=False):
+        say(out, f"{direction}: {document['axes'][name]['name']}, {seconds(low)} to {seconds(high)}", style="dim")
+    labels = fates_on(document)
     for label in labels:
         out.print()
         say(out, label, style="bold")
@@ -48,13 +51,24 @@ def show_map(document: Document, cells: Cells, out: Console) -> None:
         for row in cells:
             out.print(Text.assemble("  ", *(_cell(_fates(cell, label)) for cell in row)), soft_wrap=True)
         legend = [f"{LETTERS[fate]} {fate}" for fate in Fate if fate in seen]
-        say(out, ", ".join([*legend, "+ more than one"]), indent=2, style="dim")
+        say(out, ", ".join([*legend, "+ mixed"]), indent=2, style="dim")
     out.print()
-    _regions(document, windows, out)
+    _regions(document, drawing.scenario.expect, out)
+    pairs = combinations(drawing.parts, 2) if len(drawing.parts) <= MANY else ()
+    if any(one.fates != other.fates and one.piece.within(other.piece).size for one, other in pairs):
+        say(out, "Where these conditions overlap, a timing that is not on the map decides the outcome.", style="dim")
     for failure in document["failures"]:
         say(out, f"{signs(out)['bad']} {failure}", style="bold red", hang=2)
-    for left in document["left"]:
-        say(out, f"Not decided: {left}", style="yellow", hang=2)
+    show_left(document, out)
+
+
+def fates_on(document: Document) -> dict[str, list[str]]:
+    """All fates of each label on the map."""
+    found: dict[str, list[str]] = {}
+    for region in document["regions"]:
+        for label, fate in region["fates"].items():
+            found[label] = list(dict.fromkeys((*found.get(label, ()), fate)))
+    return found
 
 
 def _fates(cell: set[tuple[tuple[str, str], ...]], label: str) -> set[str]:
@@ -71,21 +85,17 @@ def _cell(fates: set[str]) -> tuple[str, str]:
     return LETTERS[Fate(only)], STYLES[Fate(only)]
 
 
-def _regions(document: Document, windows: list[tuple[str, Any]], out: Console) -> None:
+def _regions(document: Document, expect: Expect, out: Console) -> None:
     regions = document["regions"]
     if len(regions) > MANY:
-        say(out, f"{len(regions):,} regions; --json gives their exact bounds.", style="dim")
+        say(out, f"The map has {len(regions):,} regions. Use --json to see their exact bounds.", style="dim")
         return
     for region in regions:
-        fates = ", ".join(f"{label} {fate}" for label, fate in region["fates"].items()) or "no write"
-        parts = [f"{name} {_span(bounds)}" for name, bounds in region["bounds"].items()]
-        if "difference" in region:
-            parts.append(f"{windows[1][0]} less {windows[0][0]} {_span(region['difference'])}")
-        if "sum" in region:
-            parts.append(f"both together {_span(region['sum'])}")
-        say(out, f"{fates}: {'; '.join(parts)}", indent=2, hang=2)
-
-
-def _span(bounds: tuple[float, float]) -> str:
-    low, high = (f"{bound:.6f}".rstrip("0").rstrip(".") for bound in bounds)
-    return f"{low} s to {high} s"
+        fates = [
+            f"{label} is {fate}"
+            + " (as expected)" * (document["passed"] is not False and is_expected_loss(expect, label, fate))
+            for label, fate in region["fates"].items()
+        ]
+        where = words(region, document)
+        condition = where if where == ANYWHERE else f"if {where}"
+        say(out, f"{', '.join(fates) or 'nothing changes'} {condition}", indent=2, hang=2)

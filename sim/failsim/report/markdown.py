@@ -13,6 +13,7 @@ from failsim.history.events import End
 from failsim.judge.telling import clock
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.report import account
+from failsim.report.explored import is_expected_loss
 
 _SPECIAL = re.compile(r"([`*_\[\]<>|~#&$]|\\(?=[!-/:-@\[-`{-~]))")
 
@@ -85,12 +86,22 @@ def _lines(verdict: Verdict) -> Iterator[str]:
 
 def _outcome(verdict: Verdict) -> Iterator[str]:
     if not verdict.passed:
-        yield "**Not as expected:**" if verdict.passed is False else "**Not decided:**"
+        yield "**FAIL:**" if verdict.passed is False else "**INCONCLUSIVE:**"
         yield ""
         yield from (f"- {prose(failure)}" for failure in (*verdict.failures, *verdict.undecided))
         return
-    stated = verdict.begin.expect != type(verdict.begin.expect)()
-    yield "**All expectations hold.**" if stated else "Nothing was expected."
+    expect = verdict.begin.expect
+    lost = dict.fromkeys(f"{name_of(each)} is {each.fate}" for each in verdict.told if _is_expected_loss(verdict, each))
+    if not expect.stated:
+        yield "**PASS:** the scenario has no `expect:` section, so no outcome counts as a failure."
+    elif lost:
+        yield f"**PASS:** {prose('; '.join(lost))}, as expected."
+    else:
+        yield "**PASS:** the run meets the expectations."
+
+
+def _is_expected_loss(verdict: Verdict, write: WriteVerdict) -> bool:
+    return is_expected_loss(verdict.begin.expect, write.label or "", write.fate, [write.cause] if write.cause else [])
 
 
 def _write(write: WriteVerdict) -> Iterator[str]:
@@ -109,9 +120,9 @@ def _write(write: WriteVerdict) -> Iterator[str]:
 def _end(verdict: Verdict) -> Iterator[str]:
     end = verdict.history[-1]
     assert isinstance(end, End)
-    yield "## At the end"
+    yield "## Final state"
     yield ""
-    yield "| resource | state | node |"
+    yield "| Resource | State | Node |"
     yield "| --- | --- | --- |"
     for name, found in verdict.resources.items():
         yield f"| {prose(name)} | {found['state']} | {prose(found['node'])} |"

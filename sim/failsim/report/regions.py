@@ -5,13 +5,17 @@ Units:    seconds; a region is a convex polygon in the plane of one or two windo
 
 from __future__ import annotations
 
-import re
+import math
 from collections.abc import Mapping, Sequence
 from typing import Any
+
+from failsim.judge.telling import choice, seconds
 
 Point = tuple[float, float]
 Region = Mapping[str, Any]
 """One of those in the document of `failsim check --map --json`."""
+
+ANYWHERE = "anywhere on the map"
 
 FAR = 1e9
 """Seconds beyond which a bound is none."""
@@ -44,27 +48,76 @@ def _cut(found: Sequence[Point], across: float, up: float, most: float) -> list[
 
 
 def window(name: str) -> str:
-    """`step/2/1`, the choice of when a step happens, as people call it; other choices by their names."""
-    return re.sub(r"^step/(\d+)/1$", r"step \1", name)
+    """`step/2/1`, the choice of when a step happens, as people call it."""
+    return choice(name)
 
 
-def words(region: Region) -> str:
-    """Its bounds, in words."""
-    said = [f"{window(name)} from {low:.10g} s to {high:.10g} s" for name, (low, high) in region["bounds"].items()]
-    if "difference" in region:
-        said.append(_apart("the second less the first", region["difference"]))
-    if "sum" in region:
-        said.append(_apart("both together", region["sum"]))
-    return ", ".join(filter(None, said))
+def words(region: Region, loss_map: Mapping[str, Any] | None = None) -> str:
+    """Its bounds as conditions. With the map's document, steps are named and bounds that add nothing are left out."""
+    axes = [
+        loss_map["axes"][name] if loss_map else {"name": window(name), "instant": False} for name in region["bounds"]
+    ]
+    bounds = [list(each) for each in region["bounds"].values()]
+    bounds += [list(region[key]) for key in ("difference", "sum") if key in region]
+    if loss_map:
+        _drop_implied(bounds, [loss_map["windows"][name] for name in region["bounds"]], summed="sum" in region)
+    said = [
+        f"{each['name']} {'comes' if each['instant'] else 'is'} {_range(low, high, instant=each['instant'])}"
+        for each, (low, high) in zip(axes, bounds, strict=False)
+        if low > -FAR or high < FAR
+    ]
+    if len(bounds) > len(axes) and (bounds[-1][0] > -FAR or bounds[-1][1] < FAR):
+        first, second = (each["name"] for each in axes)
+        if "difference" in region and all(each["instant"] for each in axes):
+            said.append(f"{second} comes {_offset(*bounds[-1])} {first}")
+        else:
+            said.append(f"{second} {'plus' if 'sum' in region else 'minus'} {first} is {_range(*bounds[-1])}")
+    return " and ".join(said) or ANYWHERE
 
 
-def _apart(what: str, bounds: Sequence[float]) -> str:
-    low, high = bounds
-    match (low > -FAR, high < FAR):
-        case (True, True):
-            return f"{what} from {low:.10g} s to {high:.10g} s"
-        case (True, False):
-            return f"{what} at least {low:.10g} s"
-        case (False, True):
-            return f"{what} at most {high:.10g} s"
-    return ""
+def _drop_implied(bounds: list[list[float]], windows: Sequence[Sequence[float]], *, summed: bool) -> None:
+    """Replace by infinity each bound that follows from the windows and the remaining bounds."""
+
+    def known(index: int, side: int) -> float:
+        edge = windows[index][side] if index < len(windows) else bounds[index][side]
+        return min(bounds[index][side], edge) if side else max(bounds[index][side], edge)
+
+    def implied(index: int, side: int) -> float:
+        if index == 2:
+            return known(1, side) + (known(0, side) if summed else -known(0, 1 - side))
+        if summed:
+            return known(2, side) - known(1 - index, 1 - side)
+        return known(0, side) + known(2, side) if index else known(1, side) - known(2, 1 - side)
+
+    for index, pair in enumerate(bounds):
+        for side, sign in enumerate((-1, 1)):
+            others = [windows[index][side]] if index < len(windows) else []
+            others += [implied(index, side)] if len(bounds) == 3 else []
+            if any(round(sign * (other - pair[side]), 6) <= 0 for other in others):
+                pair[side] = sign * math.inf
+
+
+def _range(low: float, high: float, *, instant: bool = False) -> str:
+    if low == high:
+        return f"{'at ' * instant}exactly {seconds(low)}"
+    if high >= FAR:
+        return f"at {seconds(low)} or later" if instant else f"at least {seconds(low)}"
+    if low <= -FAR:
+        return f"at {seconds(high)} or earlier" if instant else f"at most {seconds(high)}"
+    return f"between {seconds(low)} and {seconds(high)}"
+
+
+def _offset(low: float, high: float) -> str:
+    """How one point in time relates to another, from the bounds of their difference."""
+    if low == high == 0:
+        return "at the same time as"
+    if low < 0 < high and low > -FAR and high < FAR:
+        return f"between {seconds(-low)} before and {seconds(high)} after"
+    word = "after"
+    if high <= 0 or (low < 0 and high >= FAR):
+        low, high, word = -high, -low, "before"
+    if low < 0:
+        return f"no {'later' if word == 'after' else 'earlier'} than {seconds(high)} {word}"
+    if low == 0:
+        return f"at the same time as or {word}" if high >= FAR else f"within {seconds(high)} {word}"
+    return f"{_range(low, high)} {word}"

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterator
 
-from failsim.judge.expectations import Subject
+from failsim.history.verdict import AnomalyKind
+from failsim.judge.expectations import Subject, without_detail
 from failsim.judge.telling import clock
 from failsim.judge.verdict import Verdict, WriteVerdict
 
@@ -32,7 +33,7 @@ def in_a_line(verdict: Verdict) -> str:
     """What became of the writes, each kind of them once."""
     told = list(dict.fromkeys(f"{each.label or f'write {each.id}'} {each.fate}" for each in verdict.writes))
     more = [f"and {len(told) - SHOWN} more"] if len(told) > SHOWN else []
-    return ", ".join([*told[:SHOWN], *more]) or "nothing was written"
+    return ", ".join([*told[:SHOWN], *more]) or "no registry changes"
 
 
 def golden(verdict: Verdict) -> str:
@@ -52,7 +53,10 @@ def facts(text: str) -> list[str]:
             chapter = line
         if line.startswith("  ") and chapter == "writes" and found[-1:] != ["NOT AS EXPECTED"]:
             continue
-        found.append(line.partition(": ")[0] if chapter == "anomalies" else line)
+        if line.startswith("  ") and chapter == "writes":
+            found.append(f"  {without_detail(line[2:], AnomalyKind)}")
+        else:
+            found.append(line.partition(": ")[0] if chapter == "anomalies" else line)
     return found
 
 

@@ -1,0 +1,71 @@
+"""The ending that the results of `check`, `check --map` and `sweep` share: losses, failures and the last line."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from failsim.history.expect import Expect
+from failsim.history.verdict import Fate
+from failsim.report.summary import counted, last_line
+from failsim.report.terminal import STYLES, say
+from rich.console import Console
+
+Document = Mapping[str, Any]
+
+
+def fate_style(fate: str) -> str:
+    """The color of a fate, or of a combination such as `kept+lost`."""
+    return STYLES[Fate(fate)] if fate in list(Fate) else "yellow"
+
+
+def survives(fate: str) -> bool:
+    """Whether every fate in a combination such as `kept+lost` survives a failover."""
+    return all(Fate(each).survives for each in fate.split("+"))
+
+
+def is_expected_loss(expect: Expect, label: str, fate: str, causes: Collection[str] = ()) -> bool:
+    """Whether the fate is a loss that the scenario expects for this label, with all of these causes."""
+    wanted = expect.writes.get(label)
+    if wanted is None or expect.changes is not None or survives(fate):
+        return False
+    return set(fate.split("+")) <= set(wanted.fates) and (not wanted.causes or set(causes) <= set(wanted.causes))
+
+
+def show_left(document: Document, out: Console) -> None:
+    """Print why a result is incomplete, and the option that resolves each command that was not analyzed."""
+    for left in document.get("left", ()):
+        say(out, f"Inconclusive: {left}", style="yellow", hang=2)
+    for remedy in dict.fromkeys(each["remedy"] for each in document.get("passed_over", ()) if "remedy" in each):
+        say(out, f"To resolve: {remedy}", indent=2, hang=2)
+
+
+def conclude(
+    document: Document, fates: Mapping[str, Collection[str]], expect: Expect, scope: str, out: Console
+) -> None:
+    """Print the last line. `fates`: all fates of each label. `scope`: what a pass covers, such as `in 20 runs`."""
+    if document["passed"] is False:
+        last_line(out, False, f"{counted(len(document['failures']), 'expectation failure')}.")
+        return
+    if document["passed"] is None:
+        skipped = len(document.get("passed_over", ()))
+        reasons = [f"{counted(skipped, 'command')} could not be analyzed"] if skipped else []
+        reasons += ["not every timing was checked"] if len(document["left"]) > skipped else []
+        last_line(out, None, f"no failure was found, but {' and '.join(reasons)}.")
+        return
+    losses = {label: lost for label, found in fates.items() if (lost := [f for f in found if not survives(f)])}
+    said = {
+        label: f"{label} {'is' if len(fates[label]) == 1 else 'can be'} {' or '.join(lost)}"
+        for label, lost in losses.items()
+    }
+    wanted = [text for label, text in said.items() if label in expect.writes]
+    others = [text for label, text in said.items() if label not in expect.writes]
+    if others and expect.changes is None:
+        advice = "To make that a failure, add 'changes: survive' under 'expect:'."
+        say(out, f"Warning: {'; '.join(others)}. {advice}", style="yellow", hang=2)
+    if not expect.stated:
+        last_line(out, True, "the scenario has no 'expect:' section, so no outcome counts as a failure.")
+    elif wanted:
+        last_line(out, True, f"{'; '.join(wanted)}, as expected. No failure {scope}.")
+    else:
+        last_line(out, True, f"no failure {scope}.")
