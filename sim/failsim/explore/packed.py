@@ -75,7 +75,7 @@ def _packed(value: Any) -> Any:
         case frozenset():
             return ["set", *sorted(_packed(each) for each in value)]
         case msgspec.Struct():
-            assert _types().get(type(value).__name__) is type(value), f"a scenario cannot contain {type(value).__name__}"
+            assert _types().get(type(value).__name__) is type(value), f"unexpected {type(value).__name__} in a scenario"
             return ["of", type(value).__name__, *map(_packed, _fields(value))]
     raise TypeError(f"a scenario cannot contain {value!r}")
 

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 
 class Location(Struct, frozen=True, order=True):
-    """A line of a procedure, or of a file that it calls.
+    """A line in a script or ticket, or in a file that it calls.
 
     `file` is empty for the main script. For a called file, `called_at` is the line of the main script that calls it.
     """
