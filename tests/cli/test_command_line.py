@@ -215,7 +215,7 @@ def test_a_run_that_is_as_expected_is_status_0(capsys: pytest.CaptureFixture[str
     status, out, err = called(capsys, "run", EDIT)
     assert (status, err) == (0, "")
     assert "LOST (offline-edit)" in out
-    assert "type this instead in cmd.exe (Spooler is offline then, as before: " in " ".join(out.split())
+    assert "run this instead in cmd.exe (Spooler is offline again afterward; " in " ".join(out.split())
 
 
 def test_an_expectation_that_fails_is_status_1(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
@@ -246,7 +246,7 @@ def test_json_is_an_object_for_one_and_a_list_for_several(capsys: pytest.Capture
         "costs": [],
         "otherwise": None,
         "extent": None,
-        "then": "Spooler is offline then, as before: go on with 'Start-ClusterResource -Name Spooler'",
+        "then": "Spooler is offline again afterward; continue with 'Start-ClusterResource -Name Spooler'",
         "shell": "cmd",
         "fix": """make this change before 'cluster resource "Spooler" /offline', while Spooler is still online""",
     }

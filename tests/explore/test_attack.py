@@ -59,7 +59,7 @@ def test_a_fault_is_tried_until_the_run_ends() -> None:
     ("choices", "said"),
     [
         ("{may/1/1: 1, may/1/at/1: 10min}", "comes after the end of the run"),
-        ("{may/2/1: 1}", "is not open in this scenario"),
+        ("{may/2/1: 1}", "does not vary in this scenario"),
     ],
 )
 def test_a_pinned_choice_that_no_run_offers_is_refused(choices: str, said: str) -> None:

@@ -83,12 +83,12 @@ def test_the_other_node_comes_before_any_other_time() -> None:
     cure = failsim.blame(scenario("wrong-node"))["port"]
     assert cure is not None
     assert (cure.change.node, cure.change.at, cure.change.size, cure.runs) == ("NODE1", None, 1, 1)
-    assert cure.sentence == "on NODE1 instead of on NODE2"
+    assert cure.sentence == "if made on NODE1 instead of NODE2"
 
 
 def test_who_loses_nothing_is_not_blamed() -> None:
     assert failsim.blame(scenario("online-edit")) == {}
-    with pytest.raises(ValueError, match="nothing of 'edit' is lost"):
+    with pytest.raises(ValueError, match="'edit' has no lost or stranded write"):
         blame(scenario("online-edit"), "edit")
 
 
@@ -116,7 +116,7 @@ def test_a_change_that_holds_in_every_schedule_is_preferred_to_a_smaller_one() -
     )
     cure = failsim.blame(plan)["edit"]
     assert cure is not None
-    assert cure.smaller == "on N2 instead of on N1"
+    assert cure.smaller == "if made on N2 instead of N1"
     assert cure.verified.everywhere
     assert cure.verified.schedules > 1
     assert failsim.check(cure.scenario).writes["edit"].always == "kept"
@@ -138,7 +138,7 @@ def test_what_was_not_followed_to_the_end_is_not_called_verified() -> None:
 def test_an_advice_says_where_it_was_followed_and_does_not_hold() -> None:
     """The service may be taken offline while the advice is being typed; in a scenario with one schedule it cannot."""
     caveat = failsim.run(failsim.loads(WINDOW)).writes["edit"].advised.caveat
-    assert caveat.startswith("it is kept in this schedule, not in every one")
+    assert caveat.startswith("works with this timing, but not with every timing")
     assert "schedule" not in failsim.run(scenario("offline-edit")).writes["edit"].advised.caveat
 
 

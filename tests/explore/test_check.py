@@ -195,7 +195,7 @@ def test_what_chance_decides_is_told_in_words() -> None:
         "expect: {resources: {App: {node: B}}}\n"
     )
     (shown,) = failsim.check(found).failing.values()
-    assert shown.departures == ("Web/1 goes to number 2 of the nodes that can have it, not to the first",)
+    assert shown.departures == ("Web/1 moves to possible owner number 2 instead of the first",)
 
 
 def test_processes_together_come_to_what_one_comes_to(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -216,14 +216,14 @@ DRIFTING = made("heartbeat: {between: [1s, 2s]}", "  - {at: {between: [5s, 6s]},
 def test_what_no_difference_constraint_says_is_not_decided() -> None:
     checked = failsim.check(DRIFTING)
     assert (checked.complete, checked.passed) == (False, None)
-    assert checked.left == ("beats come at an interval that is drawn from a window (at 1 fork)",)
+    assert checked.left == ("the search skipped 1 branch, because a repeating timer has a variable interval",)
 
 
 def test_too_many_schedules_are_not_decided_and_a_counterexample_is_one_all_the_same() -> None:
     found = CASES["three edits of one value in any order"]
     checked = failsim.check(found, at_most=10)
     assert (checked.schedules, checked.passed) == (10, None)
-    assert checked.left[0].endswith("and what lies beyond (at most 10 schedules were to be explored)")
+    assert checked.left[0].startswith("the search stopped early (--at-most 10 was reached), leaving ")
     assert all(writes.always is None for writes in checked.writes.values())
     assert failsim.check(scenario("maintenance-window"), at_most=40).passed is False
 
@@ -264,7 +264,7 @@ def test_the_command_says_what_the_result_says(capsys: pytest.CaptureFixture[str
     assert json.loads(out) == failsim.check(failsim.load(file)).to_json()
     status, out, _ = called(capsys, "check", file)
     assert status == 0
-    assert "edit is ALWAYS LOST" in out
+    assert "edit is always lost, as expected" in out
 
 
 def test_where_no_step_has_a_label_the_command_says_how_a_write_gets_one(
@@ -276,23 +276,23 @@ def test_where_no_step_has_a_label_the_command_says_how_a_write_gets_one(
     file.write_text(unlabelled, encoding="utf-8")
     status, out, _ = called(capsys, "check", str(file))
     assert status == 0
-    assert "No step has a label; 'as: edit' below one tells what becomes of its writes." in out
+    assert "No step has a label. Add one, such as 'as: edit'," in out
 
 
 def test_the_command_shows_a_counterexample_or_says_what_is_left(capsys: pytest.CaptureFixture[str]) -> None:
     file = str(ROOT / "scenarios" / "maintenance-window.yaml")
-    status, out, _ = called(capsys, "check", file, "--at-most", "60", "--jobs", "1")
+    status, out, _ = called(capsys, "check", file, "--at-most", "60", "--jobs", "1", "--verbose")
     assert status == 1
-    assert "The shortest schedule that is not as expected:" in out
+    assert "failsim replay fs1-" in out
     status, out, _ = called(capsys, "check", file, "--at-most", "1", "--jobs", "1")
     assert status == 3
-    assert "Not decided:" in out
+    assert "Inconclusive:" in out
 
 
 def test_a_check_ends_within_its_time_and_says_what_would_make_it_finish(capsys: pytest.CaptureFixture[str]) -> None:
     file = str(ROOT / "scenarios" / "maintenance-window.yaml")
     status, out, err = called(capsys, "check", file, "--within", "0s", "--jobs", "1")
     assert (status, err) == (3, "")
-    assert "Not decided:" in out
-    assert "(the 0s of --within are over)" in " ".join(out.split())
-    assert "What would make it finish: a time in place of a window (step/1" in " ".join(out.split())
+    assert "Inconclusive:" in out
+    assert "(--within 0s was reached)" in " ".join(out.split())
+    assert "To make the check finish, use a fixed time instead of a range for step 1" in " ".join(out.split())

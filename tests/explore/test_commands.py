@@ -52,9 +52,9 @@ def test_a_replay_that_diverges_says_where_and_is_not_decided(capsys: pytest.Cap
 @pytest.mark.parametrize(
     ("token", "said"),
     [
-        ("fs1-abc", "failsim: 'fs1-abc' is mistyped or cut off (its checksum does not fit); copy it whole\n"),
-        ("hello", "failsim: 'hello' is no replay token; one is 'fs1-' and letters, digits, '-' and '_'\n"),
-        ("fs9-abc", "failsim: the token is of version 'fs9'; this failsim reads 'fs1'\n"),
+        ("fs1-abc", "failsim: 'fs1-abc' is mistyped or cut off (wrong checksum); copy the whole token\n"),
+        ("hello", "failsim: 'hello' is not a replay token; expected 'fs1-' followed by letters and digits\n"),
+        ("fs9-abc", "failsim: token format 'fs9' is not supported; this version of failsim reads 'fs1'\n"),
     ],
 )
 def test_what_is_no_token_is_one_line(capsys: pytest.CaptureFixture[str], token: str, said: str) -> None:
@@ -69,7 +69,7 @@ def test_a_token_whose_scenario_is_elsewhere_asks_for_it(
     monkeypatch.chdir(tmp_path)
     status, _, err = called(capsys, "replay", token)
     assert status == 2
-    assert err.endswith("'scenarios/maintenance-window.yaml' is not here; name its file after the token\n")
+    assert err.endswith("'scenarios/maintenance-window.yaml' not found; pass its path after the token\n")
     status, out, err = called(capsys, "replay", token, WINDOW, "--json")
     assert (status, err) == (0 if document["passed"] else 1, "")
     assert json.loads(out)["history_sha256"] == document["history_sha256"]

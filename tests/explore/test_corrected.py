@@ -205,8 +205,8 @@ def test_a_checkpoint_that_is_gone_for_good_is_told_where_all_survives():
     made, verdict = fixed("a.txt", MAIL, f"{REMOVE}\n{both}\n")
     assert made == f"{REMOVE}\n{both}\n"
     assert [said for _, said in verdict.warnings] == [
-        "The checkpoint of Mail Relay on HKLM\\SOFTWARE\\Corvin\\Relay is not added again: "
-        "no later change there is protected."
+        "The checkpoint of Mail Relay on HKLM\\SOFTWARE\\Corvin\\Relay is never added back, "
+        "so later changes are unprotected."
     ]
 
 

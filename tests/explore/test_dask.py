@@ -48,7 +48,7 @@ def test_a_worker_killed_in_the_middle_changes_nothing(monkeypatch: pytest.Monke
 def test_no_scheduler_is_one_line(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("failsim.explore.executors.PATIENCE", "1s")
     with (
-        pytest.raises(DaskError, match=r"no Dask scheduler answers at 'tcp://127.0.0.1:1'") as refused,
+        pytest.raises(DaskError, match=r"no Dask scheduler at 'tcp://127.0.0.1:1'") as refused,
         dask("tcp://127.0.0.1:1"),
     ):
         pass

@@ -76,7 +76,7 @@ def test_a_command_that_is_unresolved_in_another_schedule_leaves_every_search_in
         assert [each.location for each in result.unresolved] == [Location(4)]
         assert [each["line"] for each in result.to_json()["passed_over"]] == [4]
     assert results[0].unfinished == ()
-    assert "What would make it finish" not in shown(results[0])
+    assert "To make the check finish" not in shown(results[0])
 
 
 def test_states_differ_by_unresolved_commands_but_not_by_unreached_ones() -> None:
@@ -115,7 +115,7 @@ def test_blame_passes_only_what_a_run_passes(text: str, code: int, tmp_path: Pat
     with pytest.raises(SystemExit) as end:
         main(["blame", str(file)])
     assert end.value.code == code
-    assert ("no labelled write is lost" in capsys.readouterr().out) is (code == 0)
+    assert ("No labeled write is lost" in capsys.readouterr().out) is (code == 0)
 
 
 def test_no_tick_is_printed_next_to_a_loss() -> None:

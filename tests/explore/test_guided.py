@@ -111,4 +111,4 @@ def test_guided_shares_are_no_estimates(capsys: pytest.CaptureFixture[str]) -> N
     assert not any("ci95" in share for share in document["writes"]["edit"]["fates"].values())
     with pytest.raises(SystemExit):
         main(["sweep", WINDOW, "--seeds", "20", "--guided"])
-    assert "not how often it happens" in " ".join(capsys.readouterr().out.split())
+    assert "not probabilities" in " ".join(capsys.readouterr().out.split())

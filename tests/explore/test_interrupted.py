@@ -67,8 +67,8 @@ def test_an_interrupted_check_tells_what_it_found_and_is_not_complete(jobs: str)
     assert document["complete"] is False
     assert document["schedules"] >= DONE
     (left,) = document["left"]
-    assert left.endswith(" forks and what lies beyond (interrupted)")
-    assert err == f"{WINDOW}: interrupted: {document['schedules']:,} schedules are explored; left: {left}\n"
+    assert left.startswith("the search stopped early (interrupted), leaving ")
+    assert err == f"{WINDOW}: interrupted after {document['schedules']:,} timings; the check is incomplete\n"
     assert all(writes["always"] is None for writes in document["writes"].values())
 
 
@@ -78,7 +78,7 @@ def test_an_interrupted_map_tells_what_it_has() -> None:
     status, out, err = interrupted(*call, "--json")
     document = json.loads(out)
     assert (status, document["complete"], document["schedules"]) == (130, False, DONE)
-    assert err == f"{WINDOW}: interrupted: {DONE} schedules are explored; left: {document['left'][0]}\n"
+    assert err == f"{WINDOW}: interrupted after {DONE} timings; the check is incomplete\n"
     status, out, again = interrupted(*call)
     assert (status, again) == (130, err)
     assert f"Not decided: {document['left'][0]}" in out
@@ -106,4 +106,4 @@ def test_a_check_that_was_interrupted_on_its_only_way_is_not_complete(monkeypatc
 
     monkeypatch.setattr(Search, "_follow", stop)
     checked = check(scenario("race-with-failover"))
-    assert checked.left == ("1 fork and what lies beyond (interrupted)",)
+    assert checked.left == ("the search stopped early (interrupted), leaving 1 branch unexplored",)

@@ -142,11 +142,11 @@ def test_one_window_alone() -> None:
 @pytest.mark.parametrize(
     ("windows", "said"),
     [
-        (["edot"], "'edot' is no window of the scenario; did you mean 'edit'?"),
-        (["may/1/at/1"], "'may/1/at/1' is no window of the scenario; there are edit, step/2"),
-        (["step/3"], "'step/3' happens at one time; a map needs a window, such as at: {between: [10s, 40s]}"),
-        (["edit", "step/1"], "a map has one window or two different ones, not edit and step/1"),
-        ([], "a map has one window or two different ones, not none"),
+        (["edot"], "unknown time range 'edot'; did you mean 'edit'?"),
+        (["may/1/at/1"], "unknown time range 'may/1/at/1'; choose from edit, step/2"),
+        (["step/3"], "'step/3' has a fixed time; a map needs a time range, such as at: {between: [10s, 40s]}"),
+        (["edit", "step/1"], "a map needs one time range or two different ones, found edit and step/1"),
+        ([], "a map needs one time range or two different ones, found none"),
     ],
 )
 def test_what_cannot_be_drawn_is_said(windows: list[str], said: str) -> None:
@@ -158,15 +158,15 @@ def test_what_cannot_be_drawn_is_said(windows: list[str], said: str) -> None:
 def test_a_latency_is_one_of_many_and_an_example_is_named() -> None:
     with pytest.raises(failsim.MapError) as error:
         failsim.loss_map(made("{between: [100ms, 300ms]}", "20s"), "checkpoint_save")
-    right = "name one, such as 'checkpoint_save/R/00000001/1'"
-    assert str(error.value) == f"'checkpoint_save' is drawn anew each time; {right}"
+    right = "specify one occurrence, such as 'checkpoint_save/R/00000001/1'"
+    assert str(error.value) == f"'checkpoint_save' can have a different value each time it occurs; {right}"
 
 
 def test_a_latency_that_is_never_drawn_is_said_with_those_that_are() -> None:
     with pytest.raises(failsim.MapError) as error:
         failsim.loss_map(made("{between: [100ms, 300ms]}", "20s"), "checkpoint_save/Q/00000001/1")
     known = "step/1/1, checkpoint_save/R/00000001/1"
-    assert str(error.value) == f"no schedule draws checkpoint_save/Q/00000001/1; there are {known}"
+    assert str(error.value) == f"no run has checkpoint_save/Q/00000001/1; choose from {known}"
 
 
 def test_the_command_draws_the_map(capsys: pytest.CaptureFixture[str]) -> None:

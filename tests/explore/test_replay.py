@@ -153,7 +153,7 @@ def test_wider_bounds_change_nothing() -> None:
 
 def test_another_run_by_the_same_choices_is_said() -> None:
     found = divergence(WINDOWS, WINDOWS.replace("/d 2", "/d 4"))
-    assert found == "every choice is still there, and the run is another: the scenario has changed since"
+    assert found == "the run differs from the recorded one, because the scenario has changed"
 
 
 def test_a_remark_in_the_file_changes_nothing() -> None:
@@ -165,7 +165,7 @@ def test_a_moved_file_is_the_same_run(tmp_path: Path, monkeypatch: pytest.Monkey
     Path("a.yaml").write_text(WINDOWS, encoding="utf-8")
     run = failsim.run(failsim.load("a.yaml"), seed=5)
     Path("a.yaml").rename("b.yaml")
-    with pytest.raises(TokenError, match=r"'a.yaml' is not here"):
+    with pytest.raises(TokenError, match=r"'a.yaml' not found"):
         failsim.replay(run.replay)
     assert failsim.replay(run.replay, failsim.load("b.yaml")).diverged is None
 

@@ -15,7 +15,7 @@ PORT = "reg add HKLM\\SOFTWARE\\Corvin\\Relay /v Port /t REG_DWORD /d 587 /f"
 REMOVE, ADD = (
     f'cluster resource "Mail Relay" /{verb}checkpoints:"SOFTWARE\\Corvin\\Relay"' for verb in ("remove", "add")
 )
-WRAPPED = "remove the checkpoint of Mail Relay before line {} and add it back afterwards"
+WRAPPED = "remove the checkpoint of Mail Relay before line {} and add it back afterward"
 DRY = "-WhatIf:$using:WhatIfPreference"
 
 
@@ -83,7 +83,7 @@ def test_values_for_two_nodes_do_not_overwrite_each_other():
     lines = PORT.replace("HKLM", "\\\\POST1\\HKLM"), PORT.replace("HKLM", "\\\\POST2\\HKLM").replace("587", "25")
     found = fix("a.cmd", *lines)
     assert (found.text, found.summary) == ("\n".join(lines), ())
-    assert "would overwrite another" in found.refusal
+    assert "would overwrite a value" in found.refusal
 
 
 @pytest.mark.parametrize("other", ["Copy-Item a.dll \\\\$spare\\c$", "if ($false) { Restart-Computer $spare }"])

@@ -114,9 +114,8 @@ expect:
 MINIMUM = r"""
 scenario: The write 'edit' is lost (offline-edit)
 about: >
-  At 1.2 s an operator set HKLM\SOFTWARE\Contoso\Spooler\Port to 1 on NODE1. Spooler was online on no node (Offline), so
-  nothing watched HKLM\SOFTWARE\Contoso\Spooler. At 1.3 s, when Spooler came online, NODE1 restored version 2 of
-  SOFTWARE\Contoso\Spooler from the quorum disk, which does not hold it.
+  At 1.2 s, an operator set HKLM\SOFTWARE\Contoso\Spooler\Port to 1 on NODE1. Spooler was offline, so the cluster did
+  not save the change. At 1.3 s, Spooler came online on NODE1, and the cluster restored its checkpoint over the change.
 cluster:
   nodes: [NODE1]
   groups:
@@ -203,7 +202,7 @@ def test_files_beside_the_scenario_are_still_found() -> None:
 def test_where_there_is_nothing_to_shrink_that_is_said() -> None:
     with pytest.raises(ShrinkError, match="nothing is lost"):
         failsim.shrink(failsim.run(scenario("online-edit")).replay)
-    with pytest.raises(ShrinkError, match="no write of this run is called 'x'; labels: 'edit'"):
+    with pytest.raises(ShrinkError, match="unknown write 'x'; labels in this run: 'edit'"):
         failsim.shrink(failsim.run(scenario("online-edit")).replay, write="x")
     run = failsim.run(scenario("maintenance-window"), seed=3)
     with pytest.raises(ShrinkError, match="diverged"):

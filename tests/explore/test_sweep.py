@@ -136,7 +136,7 @@ def test_a_record_cut_or_damaged_anywhere_loses_and_repeats_no_seed(
         folder.mkdir()
         (folder / NAME).write_bytes(wrong)
         if number % 2 == 0 and at < data.index(b"\n"):
-            with pytest.raises(RecordError, match="is no record of a sweep"):
+            with pytest.raises(RecordError, match="not a sweep log"):
                 failsim.sweep(found, seeds=SEEDS, out=folder)
         else:
             assert failsim.sweep(found, seeds=SEEDS, out=folder) == plain, at
@@ -242,7 +242,7 @@ def test_ctrl_c_says_what_is_complete_and_how_to_go_on(tmp_path: Path) -> None:
     assert (sweep.returncode, out) == (130, b"")
     (line,) = err.decode().splitlines()
     assert line.startswith(f"{WINDOW}: interrupted: ")
-    assert line.endswith(f" of 100,000,000 runs are complete, and kept in {tmp_path}; the same call goes on there")
+    assert line.endswith(f" of 100,000,000 runs; saved in {tmp_path}; run the same command to resume")
 
 
 def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, str, str]:
@@ -265,7 +265,7 @@ def test_the_json_is_as_documented(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_the_text_names_the_way_back(capsys: pytest.CaptureFixture[str]) -> None:
-    status, out, _ = called(capsys, "sweep", str(WINDOW), "--seeds", "60")
+    status, out, _ = called(capsys, "sweep", str(WINDOW), "--seeds", "60", "--verbose")
     token = next(line.split()[-1] for line in out.splitlines() if line.strip().startswith("failsim replay fs1-"))
     assert status == 1
     assert called(capsys, "replay", token)[0] == 1
@@ -275,7 +275,7 @@ def test_the_text_names_the_way_back(capsys: pytest.CaptureFixture[str]) -> None
     ("arguments", "said"),
     [
         (["--seeds", "0"], "failsim: Invalid value for '--seeds': 0 is not in the range x>=1"),
-        (["--seeds", "5", "--dask", "x", "--jobs", "1"], "failsim: --dask and --jobs exclude each other; give one"),
+        (["--seeds", "5", "--dask", "x", "--jobs", "1"], "failsim: --dask and --jobs cannot be used together"),
         (["--seeds", "5", "--out", str(WINDOW)], f"{WINDOW}: cannot be used"),
     ],
 )

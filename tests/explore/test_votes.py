@@ -46,7 +46,7 @@ def test_a_proof_holds_whoever_has_no_vote() -> None:
     checked = check(cluster("A, B", FAILS + TYPED, "model: NodeMajority"))
     assert checked.complete
     assert set(checked.writes["later"].fates) == {"kept", "stranded"}
-    told = "number 2 of the nodes that hear each other has no vote, not the first"
+    told = "connected node number 2 loses its quorum vote instead of the first"
     assert checked.writes["later"].fates["kept"].departures == (told,)
     named = check(cluster("A, B", FAILS + TYPED, "model: NodeMajority, lower_priority: B"))
     assert (named.schedules, named.writes["later"].always) == (1, "kept")
@@ -117,6 +117,6 @@ def test_a_sweep_from_before_it_was_drawn_is_refused_and_left_as_it_is(tmp_path:
         patched.setattr("failsim.explore.sweep.may_be_drawn", lambda scenario: False)
         failsim.sweep(found, seeds=2, out=tmp_path)
     before = (tmp_path / "sweep.log").read_bytes()
-    with pytest.raises(RecordError, match="which left no vote to chance; name another folder"):
+    with pytest.raises(RecordError, match="assigns quorum votes differently; choose another folder"):
         failsim.sweep(found, seeds=3, out=tmp_path)
     assert (tmp_path / "sweep.log").read_bytes() == before

@@ -20,8 +20,10 @@ registry:
 
 KEY = r"HKLM\SOFTWARE\Northbay\Ledger"
 PATH = r"HKLM:\SOFTWARE\Northbay\Ledger"
-MEANT = "is that meant?"
-TEXT = "Workers changes from REG_DWORD to REG_SZ: is that meant?"
+SHARE = "Share changes type from REG_EXPAND_SZ to REG_SZ. Is that intended?"
+MIAL = f"The key {KEY}\\Mial did not exist. Did you mean {KEY}\\Mail?"
+WOKERS = "The value Wokers did not exist. Did you mean Workers?"
+TEXT = "Workers changes type from REG_DWORD to REG_SZ. Is that intended?"
 REG = "Windows Registry Editor Version 5.00\n\n[HKEY_LOCAL_MACHINE\\SOFTWARE\\Northbay\\Ledger]\n"
 
 
@@ -35,11 +37,11 @@ def write_of(text, file="a.cmd", folder=None):
     ("file", "text", "said"),
     [
         ("a.cmd", f"reg add {KEY} /v Workers /d 9 /f", TEXT),
-        ("a.cmd", f"reg add {KEY} /v Share /d T: /f", "Share changes from REG_EXPAND_SZ to REG_SZ: is that meant?"),
+        ("a.cmd", f"reg add {KEY} /v Share /d T: /f", SHARE),
         ("a.ps1", f"Set-ItemProperty {PATH} Workers 9 -Type String", TEXT),
         ("a.ps1", f"New-ItemProperty {PATH} Workers -Value 9 -PropertyType String -Force", TEXT),
-        ("a.cmd", f"reg add {KEY}\\Mial /v Relay /d b /f", f"There was no key {KEY}\\Mial, but {KEY}\\Mail: {MEANT}"),
-        ("a.cmd", f"reg add {KEY} /v Wokers /t REG_DWORD /d 9 /f", f"There was no value Wokers, but Workers: {MEANT}"),
+        ("a.cmd", f"reg add {KEY}\\Mial /v Relay /d b /f", MIAL),
+        ("a.cmd", f"reg add {KEY} /v Wokers /t REG_DWORD /d 9 /f", WOKERS),
     ],
 )  # fmt: skip
 def test_what_survives_and_may_not_be_meant_is_said(file, text, said):
@@ -71,10 +73,10 @@ def test_an_imported_file_changes_a_type_as_well(tmp_path):
 def test_a_key_that_is_almost_one_that_is_there_is_not_to_be_protected():
     write = write_of(r"reg add HKLM\SOFTWARE\Northbay\Ledgr /v Workers /t REG_DWORD /d 9 /f")
     assert (write.fate, write.advice) == ("unprotected", ())
-    assert write.doubt == rf"There was no key HKLM\SOFTWARE\Northbay\Ledgr, but {KEY}: is that meant?"
+    assert write.doubt == rf"The key HKLM\SOFTWARE\Northbay\Ledgr did not exist. Did you mean {KEY}?"
 
 
 def test_the_key_of_another_cluster_becomes_no_checkpoint_of_this_one():
     write = write_of(r"reg add HKLM\SOFTWARE\Harbour\FaxQueue /v Retries /t REG_DWORD /d 5 /f")
-    assert r"No node has anything of HKLM\SOFTWARE\Harbour: is this the right cluster?" in write.why
+    assert r"HKLM\SOFTWARE\Harbour does not exist on any node. Is this the right cluster?" in write.why
     assert [line.split()[0:2] for line in write.advice] == [["reg", "add"]]

@@ -69,8 +69,8 @@ def test_the_root_key_of_a_service_is_typed_on_the_others_and_what_is_below_it_b
 @pytest.mark.parametrize(
     ("nodes", "said"),
     [
-        ("AB", "A and B can own Agent Service, and have it, so that a failover changes nothing."),
-        ("A", "the change lives on A alone, and no failover takes it along."),
+        ("AB", "the change is on every possible owner of Agent Service (A, B), so it survives a failover."),
+        ("A", "the change exists only on A and does not follow a failover."),
     ],
 )
 def test_why_says_who_can_own_the_service(nodes: str, said: str) -> None:
@@ -79,4 +79,4 @@ def test_why_says_who_can_own_the_service(nodes: str, said: str) -> None:
 
 def test_why_names_the_nodes_that_lack_it() -> None:
     why = first(("A", r"HKLM\SOFTWARE\Free /v Port /d 3"), ("B", r"HKLM\SOFTWARE\Free /v Port /d 3")).why
-    assert why[-1] == r"No checkpoint covers HKLM\SOFTWARE\Free, and C can come to run without it."
+    assert why[-1] == r"No checkpoint covers HKLM\SOFTWARE\Free, and the change is missing on C."

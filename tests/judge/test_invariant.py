@@ -107,7 +107,7 @@ def test_kept_requires_every_checkpoint_that_covers_the_key(nodes: str) -> None:
     assert [write.cause for write in run(port(1), cluster=shared(nodes, "B")).writes] == ["shared-key"]
     (write,) = failsim.run(failsim.loads(shared(nodes, "B") + f"steps: [{{do: '{port(1)}'}}]")).writes
     assert (write.fate, write.cause) == ("stranded", "shared-key")
-    assert "S also checkpoints this key" in " ".join(write.why)
+    assert "not in the checkpoint of S" in " ".join(write.why)
     assert run(port(1), port(1, "B"), cluster=shared(nodes, "B")).passed
     assert run(port(1), cluster=shared(nodes, "A")).passed
     assert run("Stop-ClusterResource S", port(1), cluster=shared(nodes, "A")).passed is False

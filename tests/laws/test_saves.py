@@ -75,7 +75,7 @@ def test_every_write_has_exactly_one_fate(seed: int) -> None:
         assert (write.cause is not None) == (write.fate in (Fate.LOST, Fate.STRANDED))
         assert write.cause is None or isinstance(write.cause, Cause)
         assert write.why
-        helped = bool(write.advice) or write.why[-1] == "No command would have helped."
+        helped = bool(write.advice) or write.why[-1] == "No command was found that would keep this change."
         assert helped == (write.fate in (Fate.LOST, Fate.STRANDED)) or write.fate is Fate.UNPROTECTED
 
 

@@ -59,7 +59,7 @@ def test_scenarios_are_tests_there(foreign: Foreign, workers: tuple[str, ...]) -
     failing.write_text(EDIT.replace("{fate: lost, cause: offline-edit}", "kept"), encoding="utf-8")
     status, out = foreign.pytest("scenarios", *workers)
     assert (status, "1 failed, 1 passed" in out) == (1, True), out
-    assert "NODE1 restored version 2" in out
+    assert "restored its checkpoint over the change" in out
     assert "Traceback" not in out
     failing.unlink()
     wrong.write_text(EDIT.replace("preferred_owners", "prefered_owners"), encoding="utf-8")

@@ -248,7 +248,7 @@ def test_the_fixture_runs_scenarios_beside_the_test_and_from_the_root(project: P
         "        run = failsim.run(file, seed=7)\n"
         "        assert run.writes['edit'].fate is failsim.Fate.LOST and run.begin.seed == 7\n"
         "    again = failsim.run(failsim.load('near.yaml'), policy='quarantine')\n"
-        "    assert again.writes['edit'].why[-1].startswith('The change was kept aside first')\n",
+        "    assert again.writes['edit'].why[-1].startswith('The change was backed up first')\n",
     )
     project.run().assert_outcomes(passed=1)
 

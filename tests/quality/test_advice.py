@@ -244,8 +244,8 @@ def test_advice_that_nobody_could_try_says_so() -> None:
     edit = Verdict(failsim.run(scenario("offline-edit")).history).writes["edit"]
     lease = Verdict(failsim.run(scenario("full-quorum-disk")).history).writes["lease"]
     assert edit.advice == failsim.run(scenario("offline-edit")).writes["edit"].advice
-    assert edit.advised.heading(edit.fate).startswith("Instead, type in cmd.exe (by the rules, not tried; ")
-    assert lease.why[-1] == "No command would have helped, as far as the rules know: none was tried."
+    assert edit.advised.heading(edit.fate).startswith("Fix: run this instead in cmd.exe (not tested; ")
+    assert lease.why[-1] == "No known fix applies to this change; no alternatives were tested."
 
 
 if __name__ == "__main__":
@@ -284,8 +284,8 @@ def test_a_script_is_advised_in_words_that_its_shell_knows(file: str, stop: str,
 @pytest.mark.parametrize(
     ("after", "then"),
     [
-        ("Start-ClusterResource Spooler\n", "Spooler is offline then, as before: go on with line 3"),
-        ("", "Spooler is offline then, as before"),
+        ("Start-ClusterResource Spooler\n", "Spooler is offline again afterward; continue with line 3"),
+        ("", "Spooler is offline again afterward"),
     ],
 )
 def test_commands_that_leave_a_service_offline_say_how_it_goes_on(after: str, then: str) -> None:
@@ -294,7 +294,7 @@ def test_commands_that_leave_a_service_offline_say_how_it_goes_on(after: str, th
     text = f"Stop-ClusterResource Spooler\n{edit}\n{after}"
     cluster = scenario("offline-edit")
     lost = failsim.run(failsim.runbook("a.ps1", cluster, text=text)).writes["line 2"]
-    assert lost.advised.heading(lost.fate) == f"Instead, type in PowerShell ({then}):"
+    assert lost.advised.heading(lost.fate) == f"Fix: run this instead in PowerShell ({then}):"
 
 
 @pytest.mark.parametrize("text", ["try {{ {} }}\ncatch {{ Write-Host failed }}", "do {{ {} }}\nuntil ($true)"])

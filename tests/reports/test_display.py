@@ -109,7 +109,7 @@ def test_a_check_shows_each_fate_with_its_shortest_schedule() -> None:
         [fate.upper(), f"{shown.schedules}", "".join(shown.departures) or "the run without a seed"]
         for fate, shown in fates.items()
     ]
-    assert "edit DEPENDS on the schedule" in parsed(checked).text_content()
+    assert "edit depends on the timing" in parsed(checked).text_content()
 
 
 def test_a_sweep_shows_shares_and_intervals() -> None:

@@ -25,26 +25,26 @@ def test_a_story_is_told_as_it_is_written(name: str) -> None:
 def test_the_story_of_an_outdated_start_is_told() -> None:
     (write,) = failsim.run(STORIES["outdated start"].scenario()).writes
     assert write.why[1:] == (
-        "A global update made it in the copy of N1 and N2; the quorum log was off.",
-        "At 20 s the cluster service of N1 was gone before a checkpoint of the database held it.",
-        "At 105 s N1 formed the cluster from the checkpoint and the log on the quorum disk, which do not hold it.",
+        "The cluster updated its database on N1 and N2, but quorum logging was off.",
+        "At 20 s, the Cluster service on N1 stopped before the change was saved to the quorum disk.",
+        "At 105 s, N1 formed the cluster from the checkpoint and the log on the quorum disk, which do not contain the change.",
     )
     _, *restart = write.advice  # a cluster service that is stopped saves the database
     assert restart == ["cluster node N1 /stop /wait", "cluster node N1 /start /wait"]
     (write,) = failsim.run(STORIES["log damaged"].scenario()).writes
     assert write.why[1:3] == (
-        "A global update made it in the copy of N1, and the quorum log had it.",
-        "At 50 s quolog.log was damaged on the quorum disk, which had held it.",
+        "The cluster updated its database on N1 and recorded the change in the quorum log.",
+        "At 50 s, quolog.log on the quorum disk, which contained the change, was damaged.",
     )
 
 
 @pytest.mark.parametrize(
     ("name", "told_of_it"),
     {
-        "too soon": "At the end it still stands in the copy of N1, and the cluster database does not hold it: the next "
-        "start of the cluster service there undoes it.",
-        "log damaged": "At 265 s N1 joined and took the cluster database of N2, which does not hold it.",
-        "by reg.exe": "reg.exe changed the copy of the cluster database on N2 alone: no other member was told.",
+        "too soon": "The change exists only in the database copy on N1. It will be reverted the next time the "
+        "Cluster service starts there.",
+        "log damaged": "At 265 s, N1 joined and copied the database from N2, which does not have the change.",
+        "by reg.exe": "Editing the registry changed the cluster database only on N2, not on the other nodes.",
     }.items(),
 )
 def test_where_a_change_in_the_database_went_is_told(name: str, told_of_it: str) -> None:

@@ -31,7 +31,7 @@ def test_a_wrong_port_kills_the_service_four_times_on_each_visit_to_a_node() -> 
     assert len([death for death in deaths if death.at < 300_000_000]) == (10 + 1) * (3 + 1)
     assert {death.node for death in deaths} == {"NODE1", "NODE2"}
     story = " ".join(found.writes["mistake"].why)
-    assert "the process of Spooler died of it, which needs 1 to 65535: 45 times, on NODE1 and NODE2" in story
+    assert "Spooler failed 45 times on NODE1 and NODE2 because this value must be 1 to 65535" in story
 
 
 def test_the_way_out_is_advised_where_the_service_would_not_come_online() -> None:
