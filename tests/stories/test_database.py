@@ -27,7 +27,8 @@ def test_the_story_of_an_outdated_start_is_told() -> None:
     assert write.why[1:] == (
         "The cluster updated its database on N1 and N2, but quorum logging was off.",
         "At 20 s, the Cluster service on N1 stopped before the change was saved to the quorum disk.",
-        "At 105 s, N1 formed the cluster from the checkpoint and the log on the quorum disk, which do not contain the change.",
+        "At 105 s, N1 formed the cluster from the checkpoint and the log on the quorum disk, "
+        "which do not contain the change.",
     )
     _, *restart = write.advice  # a cluster service that is stopped saves the database
     assert restart == ["cluster node N1 /stop /wait", "cluster node N1 /start /wait"]

@@ -467,7 +467,7 @@ class HiveFlushed(Event, frozen=True, kw_only=True, tag="hive-flushed"):
 
 
 class HiveReverted(Event, frozen=True, kw_only=True, tag="hive-reverted"):
-    """The node's registry reverted to its last flush (after power loss) or its initial state (after disk loss)."""
+    """The node's registry reverted to its last flush (power loss) or to its initial state (disk loss)."""
 
     to: Literal["flush", "setup"]
     undone: tuple[int, ...] = ()
