@@ -18,6 +18,8 @@ from typing import Any, NamedTuple
 
 import failsim
 import pytest
+from click.testing import CliRunner
+from failsim.cli.examples import examples
 from failsim.judge.fate import causes
 from failsim.scenario.model import FaultKind
 
@@ -58,7 +60,8 @@ def of_language(language: str) -> list[Any]:
 
 def typed(page: Path, number: int, folder: Path) -> tuple[str, str]:
     """The block's command and what the page shows of its output, its files laid out in the folder."""
-    (folder / "scenarios").symlink_to(ROOT / "scenarios", target_is_directory=True)
+    copied = CliRunner().invoke(examples, ["--copy", str(folder / "scenarios")])
+    assert copied.exit_code == 0, copied.output
     found = list(blocks(page))
     for block in found[:number]:
         if block.name:
@@ -111,6 +114,12 @@ def test_its_python_runs(page: Path, number: int, tmp_path: Path) -> None:
     typed(page, number, tmp_path)
     done = run([sys.executable, "-c", list(blocks(page))[number].text], tmp_path)
     assert done.returncode == 0, done.stderr
+
+
+def test_every_page_is_linked_from_the_index() -> None:
+    index = DOCS / "index.md"
+    linked = {DOCS / link for link in re.findall(r"\]\(([^)#]+)", index.read_text(encoding="utf-8"))}
+    assert set(PAGES) - linked == {index}
 
 
 def test_every_word_of_a_verdict_is_explained() -> None:
