@@ -115,7 +115,7 @@ def _unmarked(head: bytes) -> str | None:
     if 8 * (first + second) <= len(head):
         return None
     if first and second:
-        raise TextError(1, 1, "the file is full of null bytes and is no text; name another")
+        raise TextError(1, 1, "expected a text file, found binary data (null bytes)")
     return "utf-16-le" if second else "utf-16-be"
 
 
@@ -129,5 +129,5 @@ def _strict(data: bytes, encoding: str) -> str:
     except UnicodeDecodeError as error:
         before = _LINE_END.split(data[: error.start].decode(encoding, "replace"))
         broken = data[error.start : error.start + 1].hex()
-        problem = f"the byte {broken} does not belong to {encoding.upper()} text; is the file cut off?"
+        problem = f"byte 0x{broken} is not valid {encoding.upper()}; the file may be truncated or corrupt"
         raise TextError(len(before), len(before[-1]) + 1, problem) from None

@@ -85,7 +85,7 @@ def test_every_help_ends_with_calls_of_its_command(names: tuple[str, ...], capsy
 def test_a_wrong_call_names_the_help_of_its_own_command(capsys: pytest.CaptureFixture[str]) -> None:
     assert called(capsys, "run")[2].endswith("; see 'failsim run --help'\n")
     assert called(capsys, "hive", "diff")[2].endswith("; see 'failsim hive diff --help'\n")
-    assert called(capsys, "rnu")[2].endswith("; see 'failsim --help'\n")
+    assert called(capsys, "rnu")[2].endswith("did you mean 'run'? See 'failsim --help'\n")
 
 
 def test_a_scenario_that_expects_nothing_shows_nothing(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
@@ -274,31 +274,31 @@ def test_a_history_that_is_streamed_is_the_same(capsys: pytest.CaptureFixture[st
 
 
 WRONG = [
-    (("frobnicate",), "No such command"),
-    (("my.yaml",), "'failsim run my.yaml' runs it"),
+    (("frobnicate",), "unknown command 'frobnicate'"),
+    (("my.yaml",), "to run a scenario, use 'failsim run my.yaml'"),
     (("run",), "Missing argument"),
     (("run", EDIT, "--sed", "7"), "No such option"),
     (("run", EDIT, "--seed", "x"), "not a valid integer"),
-    (("run", EDIT, "--until", "soon"), "a time is a number and a unit"),
+    (("run", EDIT, "--until", "soon"), "expected a number and a unit"),
     (("run", EDIT, "--policy", "marge"), "is not one of"),
-    (("profile", "nt4", "--release", "2016"), "'nt4' has no release '2016'; it has NT 4.0, 2000, 2003"),
-    (("profile", "--release", "2016"), "name nt4 or wsfc"),
+    (("profile", "nt4", "--release", "2016"), "for profile 'nt4'; must be NT 4.0, 2000 or 2003"),
+    (("profile", "--release", "2016"), "--release requires a profile"),
     (("run", EDIT, EDIT, "--history", "x"), "name one scenario"),
     (("run", EDIT, "--history", "/no/such/folder/x"), "cannot be written"),
     (("run", EDIT, "--history", "x", "--stream", "y"), "leave the rest out"),
     (("run", EDIT, EDIT, "--stream", "x"), "leave the rest out"),
     (("run", EDIT, "--stream", "/no/such/folder/x"), "cannot be written"),
-    (("run", "no-such.yaml"), "no such file"),
-    (("run", "."), "is a folder; a scenario is a YAML file, and 'failsim import' makes one of a collected cluster"),
-    (("run", EDIT, "no-such.yaml"), "no such file"),
+    (("run", "no-such.yaml"), "file not found"),
+    (("run", "."), "expected a YAML scenario or cluster file, found a folder; to audit a collected cluster"),
+    (("run", EDIT, "no-such.yaml"), "file not found"),
     (("demo", "x"), "unexpected extra argument"),
     (("runbook", TIDY), "Missing option '--cluster'"),
-    (("runbook", "tidy-chnge.txt", "--cluster", EDIT), "no such file"),
-    (("runbook", ".", "--cluster", EDIT), "is a folder; a runbook is a text of commands"),
+    (("runbook", "tidy-chnge.txt", "--cluster", EDIT), "file not found"),
+    (("runbook", ".", "--cluster", EDIT), "expected a file, found a folder"),
     (("runbook", EDIT, "--cluster", EDIT), "is a scenario, which 'failsim run' runs; a runbook is a text of commands"),
-    (("runbook", TIDY, "--cluster", "no-such.yaml"), "no such file"),
+    (("runbook", TIDY, "--cluster", "no-such.yaml"), "file not found"),
     (("runbook", TIDY, "--cluster", EDIT, "--on", "NODE3"), "--on 'NODE3': no such node; did you mean 'NODE"),
-    (("runbook", TIDY, "--cluster", EDIT, "--pace", "10"), "--pace '10': a time has a unit: 10s or 10min"),
+    (("runbook", TIDY, "--cluster", EDIT, "--pace", "10"), "--pace '10': add a unit, such as 10s or 10min"),
     (("runbook", TIDY, "--cluster", EDIT, "--pace", "10s-5s"), "the window ends before it begins"),
     (("runbook", TIDY, "--cluster", EDIT, "--seed", "1", "--check"), "exclude each other"),
     (("runbook", TIDY, "--cluster", EDIT, "--jobs", "1"), "go with --check"),

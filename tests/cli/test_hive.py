@@ -36,7 +36,7 @@ def test_show_says_what_the_file_is_and_all_that_is_in_it(capsys: pytest.Capture
     status, out, err = called(capsys, "hive", "show", "x.hiv")
     assert (status, err) == (0, "")
     assert out.splitlines() == [
-        "x.hiv: hive of version 1.5, written 2014-11-14 11:41:59 UTC, 2 keys, 3 values",
+        "x.hiv: hive version 1.5, written 2014-11-14 11:41:59 UTC, 2 keys, 3 values",
         "\\",
         '  (default) = REG_SZ "Grüße"',
         "  Port = REG_DWORD 80",
@@ -45,7 +45,7 @@ def test_show_says_what_the_file_is_and_all_that_is_in_it(capsys: pytest.Capture
     ]
     _, out, _ = called(capsys, "hive", "show", "x.reg")
     assert out.splitlines()[:2] == [
-        r"x.reg: .reg file of HKLM\SOFTWARE\Contoso, 2 keys, 3 values",
+        r"x.reg: .reg file for HKLM\SOFTWARE\Contoso, 2 keys, 3 values",
         r"HKLM\SOFTWARE\Contoso",
     ]
     _, out, _ = called(capsys, "hive", "show", "x.reg", "--key", r"hklm\software\contoso\sub")
@@ -101,7 +101,7 @@ def test_what_a_reg_file_deletes_is_said(capsys: pytest.CaptureFixture[str], fol
     status, out, _ = called(capsys, "hive", "show", "d.reg")
     assert (status, out.splitlines()[0]) == (
         0,
-        r"d.reg: .reg file of HKLM\SOFTWARE, 3 keys, 3 values; it also deletes 2 things, which is not shown",
+        r"d.reg: .reg file for HKLM\SOFTWARE, 3 keys, 3 values (2 deletions not shown)",
     )
 
 
@@ -111,20 +111,23 @@ HEADER = "Windows Registry Editor Version 5.00\n\n"
 @pytest.mark.parametrize(
     ("arguments", "told"),
     [
-        (("show", "none.hiv"), "none.hiv: cannot be read: No such file or directory; name a hive or a .reg file"),
-        (("show", "empty"), "empty: the file is empty; a hive begins with 'regf', a .reg file with its version"),
-        (("show", "binary"), "binary: the file is neither a hive nor a .reg file; a hive would begin with 'regf'"),
-        (("show", "cut.hiv"), "cut.hiv: at byte 5000: the file is cut off after 5000 bytes; a hive has at least 8192"),
+        (("show", "none.hiv"), "none.hiv: file not found"),
+        (("show", "empty"), "empty: the file is empty; expected a hive or a .reg file"),
+        (("show", "binary"), "binary: unknown file format; expected a hive or a .reg file"),
+        (("show", "cut.hiv"), "cut.hiv: at byte 5000: the file is truncated; a hive has at least 8192 bytes"),
         (("show", "bad.reg"), "bad.reg:1:1: the file does not begin with 'Windows Registry Editor Version 5.00'"),
-        (("show", "none.reg"), "none.reg: the file names no key that it sets; a [KEY] in brackets would"),
+        (("show", "none.reg"), "none.reg: the file sets no keys under HKEY_LOCAL_MACHINE; expected a [KEY] line"),
         (("diff", "x.hiv", "cut.hiv"), "cut.hiv: at byte 5000: "),
         (("show", "x.reg", "--key", "HKCU\\x"), "failsim: --key: 'HKCU\\\\x' does not begin with HKLM"),
         (
             ("show", "x.reg", "--key", "HKLM\\x"),
-            "x.reg: the file holds nothing of HKLM\\x; its top key is HKLM\\SOFTWARE\\Contoso",
+            "x.reg: key HKLM\\x not found; the file's top key is HKLM\\SOFTWARE\\Contoso",
         ),
-        (("to-reg", "line.hiv", "--out", "o"), "line.hiv: a .reg file cannot hold the value 'a\\nb'"),
-        (("from-reg", "long.reg", "--out", "o"), "long.reg: a key's name has 300 UTF-16 units; 255 are allowed"),
+        (
+            ("to-reg", "line.hiv", "--out", "o"),
+            "line.hiv: a .reg file cannot store the line break in value name 'a\\nb'",
+        ),
+        (("from-reg", "long.reg", "--out", "o"), "long.reg: a key name has 300 characters; the limit is 255"),
         (
             ("from-reg", "x.reg", "--out", "no/o"),
             "no/o: cannot be written: No such file or directory; name a file in a folder",
@@ -189,15 +192,15 @@ def test_data_that_differ_beyond_what_is_shown_are_said_to_differ(
         (folder / name).write_bytes(write_hive(KeyTree(NameMap.of([("v", Value.binary(bytes(90) + end))]))))
     status, out, _ = called(capsys, "hive", "diff", "p", "q")
     assert status == 1
-    assert "(92 bytes, not the same), was" in out
+    assert "(92 bytes, different), was" in out
     assert "(91 bytes)" in out
 
 
 def test_a_time_that_cannot_be_is_no_error(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
     (folder / "t").write_bytes(write_hive(TREE, written=2**64 - 1))
-    assert "written at no possible time" in called(capsys, "hive", "show", "t")[1]
+    assert "invalid timestamp" in called(capsys, "hive", "show", "t")[1]
     (folder / "t").write_bytes(write_hive(TREE))
-    assert "without a time" in called(capsys, "hive", "show", "t")[1]
+    assert "no timestamp" in called(capsys, "hive", "show", "t")[1]
 
 
 @pytest.mark.usefixtures("folder")
@@ -216,7 +219,7 @@ def test_a_text_without_its_null_and_a_class_are_told(capsys: pytest.CaptureFixt
     Path("bare.reg").write_bytes(write_reg(KeyTree(NameMap.of([("x", Value.sz("a")), ("m", whole_list)])), KEY))
     assert called(capsys, "hive", "diff", "bare.hiv", "bare.reg") == (0, "", "")
     assert called(capsys, "hive", "diff", "whole.hiv", "named.hiv") == (1, "! \\Sub has class 'd', had none\n", "")
-    assert 'x = REG_SZ "a" without its null' in called(capsys, "hive", "show", "bare.hiv")[1]
+    assert 'x = REG_SZ "a" (not null-terminated)' in called(capsys, "hive", "show", "bare.hiv")[1]
 
 
 def test_a_reg_file_in_ansi_is_read_in_the_code_page_that_is_named(
@@ -225,7 +228,10 @@ def test_a_reg_file_in_ansi_is_read_in_the_code_page_that_is_named(
     text = HEADER + '[HKEY_LOCAL_MACHINE\\x]\n"Ort"="Łódź"\n'
     (folder / "ansi.reg").write_bytes(text.encode("cp1250"))
     status, out, err = called(capsys, "hive", "show", "ansi.reg", "--code-page", "1250")
-    assert (status, err) == (0, "ansi.reg:4:8: is in ANSI, and read in code page 1250: 'Łódź'\n")
+    assert (status, err) == (0, "ansi.reg:4:8: the file is ANSI; assumed code page 1250, which gives 'Łódź'\n")
     assert 'Ort = REG_SZ "Łódź"' in out
     status, _, err = called(capsys, "hive", "show", "ansi.reg", "--code-page", "7")
-    assert (status, err) == (2, "failsim: --code-page: 7 is no code page of Windows; 1250, 1251 or 932 would be\n")
+    assert (status, err) == (
+        2,
+        "failsim: --code-page: unknown Windows code page 7; use one such as 1250, 1251 or 932\n",
+    )

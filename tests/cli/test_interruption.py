@@ -50,9 +50,9 @@ CALLS = {
     "sweep": (("sweep", WINDOW, "--seeds", "100000000", "--jobs", "2"), "use --out DIR to save progress"),
     "blame": (("blame", "busy.yaml"), ANEW),
     "shrink": (("replay", "TOKEN", "--shrink", "--out", "out.yaml"), ANEW),
-    "report": (("report", *["busy.yaml"] * 60, "--out", "out"), "nothing is written; the same call begins anew"),
+    "report": (("report", *["busy.yaml"] * 60, "--out", "out"), "the reports are not complete; run the command again"),
     "compare": (("compare", *["busy.yaml"] * 60, "--policy", "merge", "--policy", "overwrite", "--page", "out.html"),
-                "nothing is written; the same call begins anew"),
+                "the reports are not complete; run the command again"),
 }  # fmt: skip
 
 

@@ -216,7 +216,7 @@ def test_no_process_outlives_failsim(how: signal.Signals, tmp_path: Path) -> Non
         assert process.returncode == 130
         (line,) = errors.decode().splitlines()
         assert line.startswith(
-            "scenarios/wrong-node.yaml: interrupted: the run is not complete; what there is lies in "
+            "scenarios/wrong-node.yaml: interrupted: the run is not complete; delete the partial files in "
         )
     deadline = time.monotonic() + 10
     while any(map(alive, below)):

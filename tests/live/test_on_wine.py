@@ -294,7 +294,7 @@ def test_no_process_outlives_failsim(how: signal.Signals, running: tuple[subproc
     if how is signal.SIGINT:
         assert process.returncode == 130
         (line,) = errors.decode().splitlines()
-        assert ": interrupted: the run is not complete; what there is lies in " in line
+        assert ": interrupted: the run is not complete; delete the partial files in " in line
     gone(below, 5)
 
 

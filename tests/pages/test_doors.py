@@ -53,7 +53,7 @@ def test_runs_are_compared(capsys: pytest.CaptureFixture[str], tmp_path: Path) -
 def test_one_run_is_not_compared(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     status, out, err = called(capsys, "compare", EDIT, "--policy", "merge", "--page", str(tmp_path / "x.html"))
     assert (status, out) == (2, "")
-    assert "give --policy twice, --profile twice, or two scenarios" in err
+    assert "give two scenarios, --policy twice, or --profile twice" in err
 
 
 def test_a_sweep_has_a_page(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:

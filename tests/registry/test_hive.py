@@ -119,9 +119,9 @@ def test_the_header_says_version_and_time() -> None:
 @pytest.mark.parametrize(
     ("tree", "told"),
     [
-        (with_names("x" * 256), "a key's name has 256 UTF-16 units"),
-        (key(("x" * 16_384, Value.none())), "a value's name has 16384 UTF-16 units"),
-        (with_names("\ud83d\ude00"), "two halves of one character"),
+        (with_names("x" * 256), "has 256 characters; the limit is 255"),
+        (key(("x" * 16_384, Value.none())), "a value name has 16384 characters"),
+        (with_names("\ud83d\ude00"), "split UTF-16 surrogate pair"),
     ],
 )
 def test_what_a_hive_cannot_hold(tree: KeyTree, told: str) -> None:
@@ -143,7 +143,7 @@ def test_512_levels_and_no_more() -> None:
 
 
 def test_limits_of_the_format(monkeypatch: pytest.MonkeyPatch) -> None:
-    with pytest.raises(ValueError, match=r"version 1\.4 are not written"):
+    with pytest.raises(ValueError, match=r"cannot write hive version 1\.4"):
         write_hive(EMPTY, minor=4)
     monkeypatch.setattr(hive_write, "_SIZE_LIMIT", 1 << 16)
     with pytest.raises(ValueError, match="2 GiB"):
@@ -211,63 +211,63 @@ def shared(image: bytearray) -> None:
 
 
 REFUSED: list[tuple[str, Damage, str]] = [
-    ("no signature", put(0, 0, "<I", 0), "is no hive"),
+    ("no signature", put(0, 0, "<I", 0), "is not a registry hive"),
     ("log file", put(0, 28, "<I", 6), "transaction log"),
-    ("version 1.6", put(0, 24, "<I", 6), "version 1.6; 1.3, 1.4 and 1.5 can be read"),
+    ("version 1.6", put(0, 24, "<I", 6), "version 1.6 is not supported; expected 1.3, 1.4 or 1.5"),
     ("version 2.5", put(0, 20, "<I", 2), "version 2.5"),
-    ("other layout", put(0, 32, "<I", 2), "in layout 2"),
+    ("other layout", put(0, 32, "<I", 2), "(format 2)"),
     ("dirty", put(0, 8, "<I", 2), "dirty"),
     ("no bins", put(0, 40, "<I", 0), "multiple of 4096"),
     ("odd bins", put(0, 40, "<I", 100), "multiple of 4096"),
-    ("more bins than file", put(0, 40, "<I", 1 << 20), "cut off"),
-    ("bin's signature", put(8192, 0, "<I", 0), "'hbin' would be right"),
-    ("bin's place", put(4096, 4, "<I", 8), "says that it lies at 8"),
+    ("more bins than file", put(0, 40, "<I", 1 << 20), "truncated"),
+    ("bin's signature", put(8192, 0, "<I", 0), "expected 'hbin'"),
+    ("bin's place", put(4096, 4, "<I", 8), "records its offset as 8"),
     ("bin's size", put(4096, 8, "<I", 1 << 20), "a bin has 1048576 bytes"),
     ("bin's odd size", put(4096, 8, "<I", 33), "a bin has 33 bytes"),
     ("cell of nothing", put(4096, 32, "<i", 0), "a cell has 0 bytes"),
     ("cell of odd size", put(4096, 32, "<i", -81), "a cell has 81 bytes"),
     ("cell beyond its bin", put(4096, 32, "<i", -8192), "a cell has 8192 bytes"),
-    ("root outside", put(0, 36, "<I", 1 << 24), "which lies outside the file"),
-    ("root nowhere", put(0, 36, "<I", 40), "which lies within a cell"),
-    ("root misaligned", put(0, 36, "<I", 33), "which lies within a cell"),
-    ("root's signature", put(4132, 0, "<H", 0), "'nk' would be right"),
-    ("root is another record", put(0, 36, "<I", 120), "'nk' would be right"),
-    ("key free", put(b"Sub", -80, "<i", 88), "is not in use"),
+    ("root outside", put(0, 36, "<I", 1 << 24), "which is outside the file"),
+    ("root nowhere", put(0, 36, "<I", 40), "which is inside another cell"),
+    ("root misaligned", put(0, 36, "<I", 33), "which is inside another cell"),
+    ("root's signature", put(4132, 0, "<H", 0), "expected 'nk'"),
+    ("root is another record", put(0, 36, "<I", 120), "expected 'nk'"),
+    ("key free", put(b"Sub", -80, "<i", 88), "is a free cell"),
     ("key's name too long", put(b"Sub", -4, "<H", 500), "a key needs 580 bytes"),
-    ("key's name with backslash", put(b"Sub", 1, "<B", 92), "holds a backslash"),
-    ("equal names", put(b"Other", -4, "<H", 0), "equal names"),
-    ("subkeys: more", put(b"Sub", -56, "<I", 2), "says that it has 2 subkeys; its list has 1"),
-    ("subkeys: nowhere", put(b"Sub", -48, "<I", 0xFFFFFFFF), "lies outside the file"),
-    ("subkeys: the root again", put(b"lh\1\0", 4, "<I", 32), "was reached before"),
-    ("subkeys: one of them twice", twice, "a key is said to be at"),
-    ("data: of two values", shared, "was reached before"),
-    ("list: signature", put(b"lh\1\0", 0, "<H", 0), "'lf', 'lh' or 'li' would be right"),
-    ("list: too many", put(b"lh\1\0", 2, "<H", 999), "a list of 999 subkeys needs 7996 bytes"),
-    ("list: of lists, too many", put(b"lh\1\0", 0, "<I", 0x03E76972), "a list of 999 lists needs 4000 bytes"),
-    ("class name outside", put(b"Sub", -28, "<I", 1 << 24), "a class name is said to be at"),
-    ("class name odd", put(b"Sub", -2, "<H", 3), "has 3 bytes; an even number"),
+    ("key's name with backslash", put(b"Sub", 1, "<B", 92), "contains a backslash"),
+    ("equal names", put(b"Other", -4, "<H", 0), "duplicate or empty subkey name"),
+    ("subkeys: more", put(b"Sub", -56, "<I", 2), "subkey count is 2, but its list has 1"),
+    ("subkeys: nowhere", put(b"Sub", -48, "<I", 0xFFFFFFFF), "is outside the file"),
+    ("subkeys: the root again", put(b"lh\1\0", 4, "<I", 32), "is already used"),
+    ("subkeys: one of them twice", twice, "the pointer to a key is"),
+    ("data: of two values", shared, "is already used"),
+    ("list: signature", put(b"lh\1\0", 0, "<H", 0), "expected 'lf', 'lh' or 'li'"),
+    ("list: too many", put(b"lh\1\0", 2, "<H", 999), "a subkey list needs 7996 bytes"),
+    ("list: of lists, too many", put(b"lh\1\0", 0, "<I", 0x03E76972), "a subkey index needs 4000 bytes"),
+    ("class name outside", put(b"Sub", -28, "<I", 1 << 24), "the pointer to a class name is"),
+    ("class name odd", put(b"Sub", -2, "<H", 3), "has 3 bytes; expected an even number"),
     ("class name too long", put(b"Sub", -2, "<H", 3000), "a class name needs 3000 bytes"),
     ("values: too many", put(4132, 36, "<I", 5000), "needs 20000 bytes"),
-    ("values: nowhere", put(4132, 40, "<I", 1 << 24), "values is said to be at"),
-    ("value's signature", put(b"inline", -20, "<H", 0), "'vk' would be right"),
-    ("value free", put(b"inline", -24, "<i", 32), "is not in use"),
+    ("values: nowhere", put(4132, 40, "<I", 1 << 24), "values is 16781312"),
+    ("value's signature", put(b"inline", -20, "<H", 0), "expected 'vk'"),
+    ("value free", put(b"inline", -24, "<i", 32), "is a free cell"),
     ("value's name too long", put(b"inline", -18, "<H", 100), "a value needs 124 bytes"),
-    ("value's name odd", put(b"O\x04", -18, "<H", 1), "has 1 bytes; an even number"),
-    ("inline data of 5", put(b"inline", -16, "<I", 0x80000005), "5 bytes of data are said to lie in the value"),
-    ("data outside", put(b"cell", -12, "<I", 1 << 24), "data is said to be at"),
-    ("data too large", put(b"cell", -16, "<I", 500), "500 bytes of data need a cell of as many"),
+    ("value's name odd", put(b"O\x04", -18, "<H", 1), "has 1 bytes; expected an even number"),
+    ("inline data of 5", put(b"inline", -16, "<I", 0x80000005), "5 bytes of inline data"),
+    ("data outside", put(b"cell", -12, "<I", 1 << 24), "the pointer to a value's data is"),
+    ("data too large", put(b"cell", -16, "<I", 500), "500 bytes of data; its cell has only"),
     (
         "two values of one name",
         put(b"huge", 0, "<I", int.from_bytes(b"CELL", "little")),
-        "names that Windows takes for equal",
+        "two values with the same name",
     ),
-    ("big data: signature", put(b"db", 0, "<H", 0), "40000 bytes of data need a cell"),
-    ("big data: segments", put(b"db", 2, "<H", 2), "lie in 2 segments; 3 would be right"),
-    ("big data: less than is big", put(b"huge", -16, "<I", 16_000), "16000 bytes of data need a cell of as many"),
-    ("big data: list", put(b"db", 4, "<I", 1 << 24), "a list of 3 segments is said to be at"),
-    ("security: signature", put(b"sk\0\0", 0, "<H", 0), "'sk' would be right"),
+    ("big data: signature", put(b"db", 0, "<H", 0), "40000 bytes of data; its cell has only"),
+    ("big data: segments", put(b"db", 2, "<H", 2), "has 2 segments; expected 3"),
+    ("big data: less than is big", put(b"huge", -16, "<I", 16_000), "16000 bytes of data; its cell has only"),
+    ("big data: list", put(b"db", 4, "<I", 1 << 24), "the pointer to a list of 3 segments is"),
+    ("security: signature", put(b"sk\0\0", 0, "<H", 0), "expected 'sk'"),
     ("security: size", put(b"sk\0\0", 16, "<I", 5000), "a security descriptor has 5000 bytes"),
-    ("security: outside", put(b"Sub", -32, "<I", 1 << 24), "security is said to be at"),
+    ("security: outside", put(b"Sub", -32, "<I", 1 << 24), "the pointer to a security record is"),
 ]
 
 
@@ -284,7 +284,7 @@ def test_damage_is_refused_and_named(damage: Damage, told: str) -> None:
 
 @pytest.mark.parametrize("length", [0, 3, 4, 100, 4096, 8191, 12_288, 49_151])
 def test_a_hive_that_is_cut_off(length: int) -> None:
-    with pytest.raises(HiveError, match=r"cut off|is no hive"):
+    with pytest.raises(HiveError, match=r"truncated|is not a registry hive"):
         read_hive(write_hive(SAMPLE)[:length])
 
 
@@ -307,11 +307,11 @@ def swapped(image: bytearray) -> None:
 
 STRICT: list[tuple[str, Damage, str]] = [
     ("order", swapped, "out of order"),
-    ("hash", put(b"lh\1\0", 8, "<I", 0), "the hash of the key 'Deep' is wrong"),
-    ("parent", put(b"Deep", -60, "<I", 8), "names 4104 as its parent"),
-    ("security's count", put(b"sk\0\0", 12, "<I", 9), "security is counted 9 times; 4 keys have it"),
-    ("security's ring", put(b"sk\0\0", 4, "<I", 8), "chained to a cell that no key has"),
-    ("no security", put(b"Deep", -32, "<I", 0xFFFFFFFF), "counted 4 times; 3 keys have it"),
+    ("hash", put(b"lh\1\0", 8, "<I", 0), "the name hash of subkey 'Deep' is wrong"),
+    ("parent", put(b"Deep", -60, "<I", 8), "parent pointer is 4104"),
+    ("security's count", put(b"sk\0\0", 12, "<I", 9), "reference count 9; expected 4"),
+    ("security's ring", put(b"sk\0\0", 4, "<I", 8), "links to a record that no key uses"),
+    ("no security", put(b"Deep", -32, "<I", 0xFFFFFFFF), "reference count 4; expected 3"),
 ]
 
 
@@ -328,7 +328,7 @@ def test_only_the_strict_reader_refuses(damage: Damage, told: str) -> None:
 def test_a_wrong_hint_of_version_3() -> None:
     image = bytearray(write_hive(SAMPLE, minor=3))
     put(b"lf\1\0", 8, "<I", 0)(image)
-    with pytest.raises(HiveError, match="the hint of the key 'Deep' is wrong"):
+    with pytest.raises(HiveError, match="the name hint of subkey 'Deep' is wrong"):
         read_hive(fixed(image), strict=True)
 
 
@@ -336,7 +336,7 @@ def test_a_key_name_that_is_too_long_for_windows_is_read_but_not_strictly() -> N
     image = bytearray(write_hive(with_names("x" * 255)))
     put(b"x" * 255, -4, "<H", 256)(image)
     assert read_hive(fixed(image)) == with_names("x" * 255 + "\0")
-    with pytest.raises(HiveError, match="at most 255"):
+    with pytest.raises(HiveError, match="the limit is 255"):
         read_hive(fixed(image), strict=True)
 
 
@@ -365,12 +365,12 @@ def test_two_security_cells_are_one_ring() -> None:
     place = second_security(image)
     read_hive(fixed(image), strict=True)
     struct.pack_into("<I", image, place + 4108, place)  # its predecessor is itself
-    with pytest.raises(HiveError, match="does not name"):
+    with pytest.raises(HiveError, match="does not link back"):
         read_hive(fixed(image), strict=True)
     own = struct.unpack_from("<I", image, image.index(b"Other") - 32)[0]
     struct.pack_into("<II", image, place + 4104, place, place)
     struct.pack_into("<II", image, own + 4104, own, own)
-    with pytest.raises(HiveError, match="a ring of 1 security cells"):
+    with pytest.raises(HiveError, match="the list of security records has 1 entries"):
         read_hive(fixed(image), strict=True)
 
 
@@ -381,14 +381,14 @@ def test_records_at_the_very_end_of_the_file_are_not_read_beyond_it() -> None:
     struct.pack_into("<i", image, free, last - free)
     struct.pack_into("<i2s", image, last, -8, b"nk")
     struct.pack_into("<I", image, 36, last - 4096)
-    with pytest.raises(HiveError, match="a key's cell is too small"):
+    with pytest.raises(HiveError, match="a key record is too small"):
         read_hive(fixed(image))
     struct.pack_into("<I", image, 36, 32)
     struct.pack_into("<i", image, free, -16)
     struct.pack_into("<I", image, free + 4, last - 4096)
     struct.pack_into("<i", image, free + 16, last - free - 16)
     struct.pack_into("<II", image, 4132 + 36, 1, free - 4096)
-    with pytest.raises(HiveError, match="a value's cell is too small"):
+    with pytest.raises(HiveError, match="a value record is too small"):
         read_hive(fixed(image))
     struct.pack_into("<i2s", image, last, -8, b"db")
 
@@ -404,5 +404,5 @@ def test_keys_deeper_than_512_levels_are_refused() -> None:
     struct.pack_into("<I", image, 40, len(image) - 4096)
     struct.pack_into("<I", image, deepest + 24, 1)
     struct.pack_into("<I", image, deepest + 32, place - 4096 + 32)
-    with pytest.raises(HiveError, match="deeper than 512 levels"):
+    with pytest.raises(HiveError, match="more than 512 levels deep"):
         read_hive(fixed(image))

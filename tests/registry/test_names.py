@@ -95,16 +95,16 @@ def test_parse_hklm_refuses_any_other_root(text: str) -> None:
 @pytest.mark.parametrize("text", ["\\SOFTWARE", "SOFTWARE\\", r"SOFTWARE\\Contoso"])
 def test_an_empty_name_is_refused(text: str) -> None:
     """Also the leading backslash that makes a checkpoint control code fail (fact 15)."""
-    with pytest.raises(ValueError, match="name is empty"):
+    with pytest.raises(ValueError, match="empty key name"):
         KeyPath.parse(text)
-    with pytest.raises(ValueError, match="name is empty"):
+    with pytest.raises(ValueError, match="empty key name"):
         KeyPath.parse_hklm("HKLM\\" + text)
-    with pytest.raises(ValueError, match="name is empty"):
+    with pytest.raises(ValueError, match="empty key name"):
         _ = SPOOLER / ""
 
 
 def test_a_backslash_within_a_name_is_refused() -> None:
-    with pytest.raises(ValueError, match="holds a backslash"):
+    with pytest.raises(ValueError, match="contains a backslash"):
         KeyPath(("a\\b",))
 
 
@@ -116,7 +116,7 @@ def test_covers_and_below_ignore_case() -> None:
     assert not KeyPath.parse(r"SOFTWARE\Cont").covers(SPOOLER)
     assert SPOOLER.below(above) == ("Spooler",)
     assert SPOOLER.below(SPOOLER) == ()
-    with pytest.raises(ValueError, match=r"SOFTWARE\\Contoso\\Spooler does not lie below SYSTEM"):
+    with pytest.raises(ValueError, match=r"SOFTWARE\\Contoso\\Spooler is not a subkey of SYSTEM"):
         SPOOLER.below(KeyPath.parse("SYSTEM"))
 
 

@@ -52,20 +52,20 @@ def test_what_reg_exe_takes_is_taken_without_a_word(line: str, value: Value) -> 
 
 
 PASSED_OVER = [
-    ('"A"="open', "4:5: passed over: the text is not closed on its line"),
-    ('"A"="a" # no comment', "4:9: passed over: '# no comment' follows the data"),
+    ('"A"="open', "4:5: line skipped: the string is not closed"),
+    ('"A"="a" # no comment', "4:9: line skipped: unexpected '# no comment' after the data"),
     ("'A'='a'", "4:1: passed over: \"'A'='a'\" begins neither"),
-    ('"A"=dword:xyz', "4:11: passed over: dword: is not followed by hex digits"),
+    ('"A"=dword:xyz', "4:11: line skipped: expected hex digits after 'dword:'"),
     ('"A"=dword:000000001', "4:11: passed over: dword:000000001 does not fit"),
     ('"A"=dword:0x50', "4:12: passed over"),
     ('"A"=hex:01,zz', "4:12: passed over"),
-    ('"A"=hex:01\\\n  02', "4:11: passed over: a comma is missing"),
-    ('"A"=5', "4:5: passed over: '5' is no data"),
+    ('"A"=hex:01\\\n  02', "4:11: line skipped: missing comma"),
+    ('"A"=5', "4:5: line skipped: invalid data '5'"),
     ("A=5", "4:1: passed over: 'A=5' begins neither"),
     ('"A"', "4:4: passed over: = is missing"),
     ("-[HKEY_LOCAL_MACHINE\\K]", "4:1: passed over: '-[HKEY_LOCAL_MACHINE"),
-    ("[HKEY_LOCAL_MACHINE\\Open", "4:25: passed over: the key's name is not closed; ] is missing; the values below"),
-    ("[ HKEY_LOCAL_MACHINE\\Blank]", "4:2: passed over: a blank stands before the key's name; the values below it go"),
+    ("[HKEY_LOCAL_MACHINE\\Open", "4:25: line skipped: missing ']' after the key name; the values that follow"),
+    ("[ HKEY_LOCAL_MACHINE\\Blank]", "4:2: line skipped: unexpected space before the key name; the values that follow"),
 ]
 
 
@@ -104,15 +104,15 @@ def test_other_roots_are_left_out_and_counted_but_classes_are_the_machines() -> 
     assert apply_reg(EMPTY, found).at(("SOFTWARE", "Classes", ".contoso")) == KeyTree(
         NameMap.of([("", Value.sz("Contoso.File"))])
     )
-    assert [(each.line, each.message.split(" left")[0]) for each in found.remarks] == [
-        (5, "2 keys of HKEY_CURRENT_USER"),
-        (8, "a key of HKEY_USERS"),
+    assert [(each.line, each.message.split(";")[0]) for each in found.remarks] == [
+        (5, "ignored 2 keys under HKEY_CURRENT_USER"),
+        (8, "ignored 1 key under HKEY_USERS"),
     ]
 
 
 @pytest.mark.parametrize("head", ["REGEDIT", "REGEDIT4 ", "REGEDIT 4", "REGEDIT5"])
 def test_a_head_after_which_reg_exe_says_success_and_imports_nothing_is_refused(head: str) -> None:
-    with pytest.raises(RegTextError, match="imports nothing of a file that begins with 'REGEDIT"):
+    with pytest.raises(RegTextError, match="imports nothing if the header is 'REGEDIT"):
         imported(head + KEY.removeprefix(HEAD.strip()) + B)
 
 
@@ -126,7 +126,9 @@ def test_ansi_is_read_in_the_code_page_that_is_named_and_said() -> None:
         data = (head + '[HKEY_LOCAL_MACHINE\\K]\n"Ort"="Łódź"').encode("cp1250")
         found = import_reg(data, code_page=1250)
         assert apply_reg(EMPTY, found).at(("K",)) == KeyTree(NameMap.of([("Ort", Value.sz("Łódź"))]))
-        assert [each.message for each in found.remarks] == ["is in ANSI, and read in code page 1250: 'Łódź'"]
+        assert [each.message for each in found.remarks] == [
+            "the file is ANSI; assumed code page 1250, which gives 'Łódź'"
+        ]
 
 
 def test_keys_are_those_that_a_view_reaches() -> None:

@@ -79,10 +79,10 @@ def test_what_is_written_is_read_back(tree: KeyTree) -> None:
 
 @given(plain_trees())
 def test_what_is_written_in_ansi_is_read_back_or_refused(tree: KeyTree) -> None:
-    """What version 4 cannot hold is refused, never written wrongly."""
+    """What version 4 cannot store is refused, never written wrongly."""
     data = written(tree, 4)
     if isinstance(data, str):
-        assert "a REGEDIT4 file cannot hold" in data
+        assert "a REGEDIT4 file cannot store" in data
     else:
         file = parse_reg(data)
         assert file.version == 4
@@ -199,10 +199,10 @@ def test_regedit4_writes_a_text_beyond_its_code_page_as_bytes() -> None:
 @pytest.mark.parametrize(
     ("entry", "message"),
     [
-        (RegSet(CONTOSO, "日", Value.dword(1)), "cannot hold '日' (U+65E5); version 5 can"),
-        (RegSet(CONTOSO, "x", Value.expand_sz("日")), r"cannot hold '日' in the value 'x' of HKLM\SOFTWARE\Contoso"),
-        (RegSet(CONTOSO, "x", Value(Type.MULTI_SZ, b"a")), "cannot hold data that is no text in the value 'x'"),
-        (RegCreate(CONTOSO / "Ω"), "cannot hold 'Ω' (U+03A9)"),
+        (RegSet(CONTOSO, "日", Value.dword(1)), "cannot store '日' (U+65E5); use version 5"),
+        (RegSet(CONTOSO, "x", Value.expand_sz("日")), r"cannot store '日' in the value 'x' of HKLM\SOFTWARE\Contoso"),
+        (RegSet(CONTOSO, "x", Value(Type.MULTI_SZ, b"a")), "cannot store the invalid text in the value 'x'"),
+        (RegCreate(CONTOSO / "Ω"), "cannot store 'Ω' (U+03A9)"),
     ],
 )
 def test_regedit4_refuses_what_it_cannot_hold(entry: RegSet | RegCreate, message: str) -> None:
@@ -222,12 +222,12 @@ def test_no_version_can_hold_a_line_end_in_a_name(name: str) -> None:
         RegDeleteKey(CONTOSO / name),
     ]
     for entry in entries:
-        with pytest.raises(ValueError, match=r"a \.reg file cannot hold"):
+        with pytest.raises(ValueError, match=r"a \.reg file cannot store"):
             write_changes([entry])
 
 
 def test_no_version_can_hold_a_key_whose_name_would_end_in_a_comment() -> None:
-    with pytest.raises(ValueError, match=r"its name would end at '\] ;'"):
+    with pytest.raises(ValueError, match=r"its name contains '\] ;'"):
         write_reg(EMPTY, CONTOSO / "a] ;b")
     for name in ("a]b", "a];"[:2], "[a]", "]", "; a", "-a"):
         assert parse_reg(write_reg(EMPTY, CONTOSO / name)).entries == (RegCreate(CONTOSO / name, 3, 1),)
@@ -368,75 +368,81 @@ MALFORMED = [
     (b"REGEDIT4x\r\n", "1:1: the file does not begin with"),
     (b"\r\nREGEDIT4\r\n", "1:1: the file does not begin with"),
     (b"windows registry editor version 5.00\r\n", "1:1: the file does not begin with"),
-    (codecs.BOM_UTF16_BE + HEAD.encode("utf-16-be"), "1:1: the file is in UTF-16BE, which regedit does not read; save"),
-    (HEAD.encode("utf-16-be"), "1:1: the file is in UTF-16BE"),
-    (HEAD.encode("utf-16-le"), "1:1: the file is in UTF-16LE without a byte order mark; save it as UTF-16LE with"),
+    (
+        codecs.BOM_UTF16_BE + HEAD.encode("utf-16-be"),
+        "1:1: the file is encoded as UTF-16BE, which regedit does not read; save",
+    ),
+    (HEAD.encode("utf-16-be"), "1:1: the file is encoded as UTF-16BE"),
+    (
+        HEAD.encode("utf-16-le"),
+        "1:1: the file is encoded as UTF-16LE without a byte order mark; save it as UTF-16LE with",
+    ),
     (
         codecs.BOM_UTF16_LE + (HEAD + "ab").encode("utf-16-le")[:-1],
-        "3:2: the byte 62 does not belong to UTF-16-LE text; is the file cut off?",
+        "3:2: byte 0x62 is not valid UTF-16-LE; the file may be truncated or corrupt",
     ),
-    (KEY.encode() + '"Größe ä'.encode()[:-1], "4:8: the byte c3 does not belong to UTF-8 text; is the file cut off?"),
+    (KEY.encode() + '"Größe ä'.encode()[:-1], "4:8: byte 0xc3 is not valid UTF-8; the file may be truncated"),
     # keys
-    (HEAD + "[HKLM\\SOFTWARE]", "3:2: the root 'HKLM' is abbreviated; in a .reg file it is HKEY_LOCAL_MACHINE"),
+    (HEAD + "[HKLM\\SOFTWARE]", "3:2: .reg files do not accept the abbreviation 'HKLM'; write HKEY_LOCAL_MACHINE"),
     (HEAD + "[-HKLM\\SOFTWARE]", "3:3: the root 'HKLM' is abbreviated"),
-    (HEAD + "[HKCU\\Software]", "3:2: the root 'HKCU' is abbreviated; in a .reg file it is HKEY_CURRENT_USER"),
+    (HEAD + "[HKCU\\Software]", "3:2: .reg files do not accept the abbreviation 'HKCU'; write HKEY_CURRENT_USER"),
     (
         HEAD + "[HKEY_CURRENT_USER\\Software]",
-        "3:2: the root 'HKEY_CURRENT_USER' is not modelled; only HKEY_LOCAL_MACHINE is",
+        "3:2: root key 'HKEY_CURRENT_USER' is not supported; only HKEY_LOCAL_MACHINE is simulated",
     ),
-    (HEAD + "[SOFTWARE\\Contoso]", "3:2: the root 'SOFTWARE' is unknown; a key begins with HKEY_LOCAL_MACHINE\\"),
+    (HEAD + "[SOFTWARE\\Contoso]", "3:2: unknown root key 'SOFTWARE'; start the key with HKEY_LOCAL_MACHINE\\"),
     (HEAD + "[]", "3:2: the root '' is unknown"),
-    (HEAD + "[HKEY_LOCAL_MACHINE\\SOFTWARE\\\\X]", "3:30: a key's name is empty; one backslash stands between two"),
-    (HEAD + "[HKEY_LOCAL_MACHINE\\SOFTWARE\\]", "3:30: a key's name is empty"),
-    (HEAD + "[HKEY_LOCAL_MACHINE\\SOFTWARE", "3:29: the key's name is not closed; ] is missing"),
-    (HEAD + "[HKEY_LOCAL_MACHINE\\SOFTWARE] x", "3:31: text follows the key's ]; a comment begins with ;"),
-    (HEAD + "[-HKEY_LOCAL_MACHINE]", "3:3: HKEY_LOCAL_MACHINE itself cannot be deleted; a key below it can"),
+    (HEAD + "[HKEY_LOCAL_MACHINE\\SOFTWARE\\\\X]", "3:30: empty key name; remove the doubled or trailing backslash"),
+    (HEAD + "[HKEY_LOCAL_MACHINE\\SOFTWARE\\]", "3:30: empty key name"),
+    (HEAD + "[HKEY_LOCAL_MACHINE\\SOFTWARE", "3:29: missing ']' after the key name"),
+    (HEAD + "[HKEY_LOCAL_MACHINE\\SOFTWARE] x", "3:31: unexpected text after ']'; start a comment with ';'"),
+    (HEAD + "[-HKEY_LOCAL_MACHINE]", "3:3: HKEY_LOCAL_MACHINE cannot be deleted; specify a subkey"),
     # lines and names
-    (HEAD + '"Port"=dword:50', "3:1: a value stands before the first [key]; name the key it belongs to above it"),
-    (HEAD + "@=-", "3:1: a value stands before the first [key]"),
+    (HEAD + '"Port"=dword:50', "3:1: the value comes before any [key] line; add its key above it"),
+    (HEAD + "@=-", "3:1: the value comes before any [key] line"),
     (
         HEAD + "[-HKEY_LOCAL_MACHINE\\SOFTWARE\\X]\n@=-",
-        "4:1: a value stands below a deleted key; name the key again, in brackets without -",
+        "4:1: the value follows a deleted key; add a [key] line without '-' above it",
     ),
-    (KEY + "Port=dword:50", "4:1: 'Port=dword:50' begins neither [key], \"name\", @ nor ; comment"),
+    (KEY + "Port=dword:50", "4:1: expected [key], \"name\"=data, @=data or a comment, found 'Port=dword:50'"),
     (KEY + "  # " + LONG, "4:3: '# 000000000000000000000000000…' begins neither"),
-    (KEY + '"Port', '4:1: the text is not closed on its line; " is missing'),
-    (KEY + '"Port\n"=-', '4:1: the text is not closed on its line; " is missing'),
-    (KEY + '"Port"', "4:7: = is missing after the value's name"),
-    (KEY + '"Port" dword:50', "4:8: = is missing after the value's name"),
-    (KEY + '"a\\b"=-', '4:3: a single backslash stands in the text; it is doubled there: \\\\, and a quote is \\"'),
-    (KEY + '"x"="C:\\Temp"', "4:8: a single backslash stands in the text"),
-    (KEY + '"x"="C:\\Temp\\', "4:8: a single backslash"),
-    (KEY + '"x"="end\\', "4:9: a single backslash"),
+    (KEY + '"Port', "4:1: the string is not closed; add the closing quote"),
+    (KEY + '"Port\n"=-', "4:1: the string is not closed; add the closing quote"),
+    (KEY + '"Port"', "4:7: missing '=' after the value name"),
+    (KEY + '"Port" dword:50', "4:8: missing '=' after the value name"),
+    (KEY + '"a\\b"=-', '4:3: unescaped backslash in a string; write \\\\ for a backslash and \\" for a quote'),
+    (KEY + '"x"="C:\\Temp"', "4:8: unescaped backslash in a string"),
+    (KEY + '"x"="C:\\Temp\\', "4:8: unescaped backslash"),
+    (KEY + '"x"="end\\', "4:9: unescaped backslash"),
     # data
-    (KEY + '"x"=', "4:5: '' is no data; \"text\", dword:, hex: or - (to delete) would be"),
-    (KEY + '"x"=80', "4:5: '80' is no data"),
-    (KEY + "@=text", "4:3: 'text' is no data"),
-    (KEY + '"x"=hex(:00', "4:5: 'hex(:00' is no data"),
-    (KEY + '"x"=hex(123456789):00', "4:5: 'hex(123456789):00' is no data"),
-    (KEY + '"x"=qword:00', "4:5: 'qword:00' is no data"),
-    (KEY + '"x"=- y', "4:7: 'y' follows the data; a comment begins with ;"),
-    (KEY + '"x"="a" "b"', "4:9: '\"b\"' follows the data"),
-    (KEY + '"x"="a', '4:5: the text is not closed on its line; " is missing'),
-    (KEY + '"x"=dword:', "4:11: dword: is not followed by hex digits, such as dword:00001f90"),
-    (KEY + '"x"=dword: xyz', "4:12: dword: is not followed by hex digits"),
-    (KEY + '"x"=dword:0x50', "4:12: 'x50' follows the data"),
-    (KEY + '"x"=dword:123456789', "4:11: dword:123456789 does not fit 32 bits; at most 8 hex digits do"),
-    (KEY + '"x"=hex:01 02', "4:12: a comma is missing between two bytes in hex"),
-    (KEY + '"x"=hex:0102', "4:11: a comma is missing between two bytes in hex"),
-    (KEY + '"x"=hex:01\\\n  02', "4:11: a comma is missing between two bytes in hex"),
-    (KEY + '"x"=hex:01,xy', "4:12: 'xy' is no byte in hex; two digits from 0 to f would be"),
-    (KEY + '"x"=hex:,01', "4:9: ',01' is no byte in hex"),
-    (KEY + '"x"=hex:01,,02', "4:12: ',02' is no byte in hex"),
+    (KEY + '"x"=', "4:5: invalid data ''; expected \"text\", dword:, hex: or - (to delete)"),
+    (KEY + '"x"=80', "4:5: invalid data '80'"),
+    (KEY + "@=text", "4:3: invalid data 'text'"),
+    (KEY + '"x"=hex(:00', "4:5: invalid data 'hex(:00'"),
+    (KEY + '"x"=hex(123456789):00', "4:5: invalid data 'hex(123456789):00'"),
+    (KEY + '"x"=qword:00', "4:5: invalid data 'qword:00'"),
+    (KEY + '"x"=- y', "4:7: unexpected 'y' after the data; start a comment with ';'"),
+    (KEY + '"x"="a" "b"', "4:9: unexpected '\"b\"' after the data"),
+    (KEY + '"x"="a', "4:5: the string is not closed; add the closing quote"),
+    (KEY + '"x"=dword:', "4:11: expected hex digits after 'dword:', as in dword:00001f90"),
+    (KEY + '"x"=dword: xyz', "4:12: expected hex digits after 'dword:'"),
+    (KEY + '"x"=dword:0x50', "4:12: unexpected 'x50' after the data"),
+    (KEY + '"x"=dword:123456789', "4:11: dword:123456789 is longer than 32 bits; use at most 8 hex digits"),
+    (KEY + '"x"=hex:01 02', "4:12: missing comma between two hex bytes"),
+    (KEY + '"x"=hex:0102', "4:11: missing comma between two hex bytes"),
+    (KEY + '"x"=hex:01\\\n  02', "4:11: missing comma between two hex bytes"),
+    (KEY + '"x"=hex:01,xy', "4:12: invalid byte 'xy'; expected two hex digits"),
+    (KEY + '"x"=hex:,01', "4:9: invalid byte ',01'"),
+    (KEY + '"x"=hex:01,,02', "4:12: invalid byte ',02'"),
     (
         KEY + '"x"=hex:01,',
-        "4:12: the data ends with a comma; a backslash behind it continues the data on the next line",
+        "4:12: the data ends with a comma; remove it, or add a backslash to continue on the next line",
     ),
     (KEY + '"x"=hex:01,\n  02', "4:12: the data ends with a comma"),
     (KEY + '"x"=hex:01,\\\n\n', "5:1: the data ends with a comma"),
-    (KEY + '"x"=hex:01,\\', "4:12: the file ends although the backslash continues the data on the next line"),
-    (KEY + '"x"=hex:01,\\ 02', "4:14: '02' follows the data"),
-    (KEY + '"x"=hex:01,\\\n  02,\\\n  zz', "6:3: 'zz' is no byte in hex"),
+    (KEY + '"x"=hex:01,\\', "4:12: unexpected end of file after a line continuation (backslash)"),
+    (KEY + '"x"=hex:01,\\ 02', "4:14: unexpected '02' after the data"),
+    (KEY + '"x"=hex:01,\\\n  02,\\\n  zz', "6:3: invalid byte 'zz'"),
 ]
 
 
@@ -454,5 +460,5 @@ def test_what_is_wrong_is_told_with_its_place_and_what_would_be_right(text: str 
 
 
 def test_a_regedit4_file_counts_columns_in_ansi_characters() -> None:
-    with pytest.raises(RegTextError, match=r"^3:9: 'x' follows the data"):
+    with pytest.raises(RegTextError, match=r"^3:9: unexpected 'x' after the data"):
         parse_reg(b'REGEDIT4\n[HKEY_LOCAL_MACHINE\\S]\n"\xf6\xdf"="" x')

@@ -42,9 +42,9 @@ def test_the_code_page_can_be_named() -> None:
 @pytest.mark.parametrize(
     ("data", "told"),
     [
-        ("Grüße\nä".encode()[:-1], "2:1: the byte c3 does not belong to UTF-8 text; is the file cut off?"),
+        ("Grüße\nä".encode()[:-1], "2:1: byte 0xc3 is not valid UTF-8; the file may be truncated"),
         ("ab\nc".encode("utf-16")[:-1], "2:1: the byte 63 does not belong to UTF-16-LE text"),
-        (b"\x7fELF\1\1\0\0\0\0", "1:1: the file is full of null bytes and is no text"),
+        (b"\x7fELF\1\1\0\0\0\0", "1:1: expected a text file, found binary data"),
     ],
 )
 def test_what_is_no_text_is_told_with_its_place(data: bytes, told: str) -> None:

@@ -122,27 +122,27 @@ def test_maps_take_what_is_natural_for_the_type(given: object, value: Value) -> 
 @pytest.mark.parametrize(
     ("given", "message"),
     [
-        (True, "True is no registry data; a number"),
-        (None, "None is no registry data"),
-        (1.5, "1.5 is no registry data"),
+        (True, "invalid registry data True; expected a number"),
+        (None, "invalid registry data None"),
+        (1.5, "invalid registry data 1.5"),
         (-1, "-1 does not fit REG_DWORD; 0 to 4294967295 would"),
         (2**32, "4294967296 does not fit REG_DWORD"),
-        (["a", 1], "a list of texts only would be"),
+        (["a", 1], "expected a list of strings"),
         (["a", ""], "REG_MULTI_SZ cannot contain the text ''"),
-        (["a\0b"], "the list would end there"),
-        ({}, "has type and data"),
-        ({"type": "REG_SZ"}, "has type and data"),
-        ({"type": 1, "data": "x"}, "has type and data"),
-        ({"type": "REG_SZ", "data": "x", "more": 1}, "has type and data"),
-        ({"type": "REG_STRING", "data": "x"}, "'REG_STRING' is no type of the registry; REG_SZ"),
-        ({"type": "REG_DWORD", "data": "10"}, "'10' is no data for REG_DWORD; a number would be"),
-        ({"type": "REG_DWORD", "data": True}, "True is no data for REG_DWORD; a number would be"),
+        (["a\0b"], "an empty string or a null ends the list"),
+        ({}, "expected 'type' with 'data' or 'hex'"),
+        ({"type": "REG_SZ"}, "expected 'type' with 'data' or 'hex'"),
+        ({"type": 1, "data": "x"}, "expected 'type' with 'data' or 'hex'"),
+        ({"type": "REG_SZ", "data": "x", "more": 1}, "expected 'type' with 'data' or 'hex'"),
+        ({"type": "REG_STRING", "data": "x"}, "unknown registry type 'REG_STRING'; use a type such as REG_SZ"),
+        ({"type": "REG_DWORD", "data": "10"}, "invalid REG_DWORD data '10'; expected a number"),
+        ({"type": "REG_DWORD", "data": True}, "invalid REG_DWORD data True; expected a number"),
         ({"type": "REG_QWORD", "data": 2**64}, "does not fit REG_QWORD"),
-        ({"type": "REG_SZ", "data": 5}, "5 is no data for REG_SZ; a text would be"),
-        ({"type": "REG_MULTI_SZ", "data": 5}, "a list of texts would be"),
-        ({"type": "REG_BINARY", "data": 10}, "10 is no data for REG_BINARY; bytes in hex, such as '01 02 ff', would"),
-        ({"type": "REG_BINARY", "data": "xy"}, "'xy' is no data for REG_BINARY; bytes in hex"),
-        ({"type": "REG_BINARY", "hex": 10}, "10 is no data for REG_BINARY; bytes in hex"),
+        ({"type": "REG_SZ", "data": 5}, "invalid REG_SZ data 5; expected a string"),
+        ({"type": "REG_MULTI_SZ", "data": 5}, "expected a list of strings"),
+        ({"type": "REG_BINARY", "data": 10}, "invalid REG_BINARY data 10; expected hex bytes, such as '01 02 ff'"),
+        ({"type": "REG_BINARY", "data": "xy"}, "invalid REG_BINARY data 'xy'; expected hex bytes"),
+        ({"type": "REG_BINARY", "hex": 10}, "invalid REG_BINARY data 10; expected hex bytes"),
     ],
 )
 def test_other_data_is_refused_with_what_would_be_right(given: object, message: str) -> None:
@@ -178,5 +178,5 @@ def test_type_names() -> None:
     assert type_name(119) == "REG_0x77"
     assert type_number("REG_RESOURCE_REQUIREMENTS_LIST") == 10
     for wrong in ("DWORD", "REG_0x", "REG_0x123456789", "REG_0x-1", ""):
-        with pytest.raises(ValueError, match="is no type of the registry"):
+        with pytest.raises(ValueError, match="unknown registry type"):
             type_number(wrong)

@@ -98,7 +98,7 @@ def test_what_a_checkpoint_does_not_cover_is_left_empty_there() -> None:
 
 
 def test_a_time_is_written_as_in_a_scenario() -> None:
-    with pytest.raises(ValueError, match="a time has a unit: 15s or 15min"):
+    with pytest.raises(ValueError, match="add a unit, such as 15s or 15min"):
         failsim.run(RACE).at("15")
 
 

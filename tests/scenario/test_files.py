@@ -52,18 +52,18 @@ def test_exports_and_hives_are_a_nodes_registry(folder: Path, registry: str) -> 
 def test_a_hive_without_a_key_is_taken_for_the_only_one_with_a_checkpoint_and_said(folder: Path) -> None:
     found = loads(scenario("{all: {file: app.hiv}}"), folder=folder)
     assert found.registry["NODE2"].at(KEY) == APP
-    assert found.remarks[0].startswith(r"app.hiv: taken for HKLM\SOFTWARE\Contoso\App, the only key with a checkpoint")
+    assert found.remarks[0].startswith(r"app.hiv: assumed to be HKLM\SOFTWARE\Contoso\App, the only checkpointed key")
 
 
 @pytest.mark.parametrize(
     ("registry", "told"),
     [
-        ("{all: {file: {app.reg: 'HKLM\\X'}}}", "names its keys itself"),
+        ("{all: {file: {app.reg: 'HKLM\\X'}}}", "is not a hive, so it takes no key"),
         ("{all: {file: {app.hiv: 'X'}}}", "no key below HKEY_LOCAL_MACHINE"),
-        ("{all: {file: {app.hiv: 5}}}", "the key of 'app.hiv' is no text"),
-        ("{all: {file: [none.reg]}}", "no file 'none.reg' beside the scenario"),
-        ("{all: {file: [5]}}", "an entry of 'file' is 5; it would be"),
-        ("{all: {'HKLM\\SOFTWARE\\Contoso\\App': {Site: 0042}}}", "'0042' in quotes is the text, 42 the number"),
+        ("{all: {file: {app.hiv: 5}}}", "'app.hiv' needs a key path"),
+        ("{all: {file: [none.reg]}}", "file 'none.reg' not found"),
+        ("{all: {file: [5]}}", "an entry of 'file' is 5; expected"),
+        ("{all: {'HKLM\\SOFTWARE\\Contoso\\App': {Site: 0042}}}", "'0042' in quotes for a string, or 42 for a number"),
         ("{all: {'HKLM\\SOFTWARE\\Contoso\\App': {Port: REG_DWORD 80}}}", "{type: REG_DWORD, data: 80} would be"),
     ],
 )
@@ -74,7 +74,7 @@ def test_what_cannot_be_taken_is_one_line(folder: Path, registry: str, told: str
 
 
 def test_a_key_with_slashes_is_told_with_backslashes() -> None:
-    with pytest.raises(ScenarioError, match=r"'SOFTWARE\\Contoso\\App' would be a key"):
+    with pytest.raises(ScenarioError, match=r"'SOFTWARE\\Contoso\\App'$"):
         loads(scenario("{}", key="SOFTWARE/Contoso/App"))
 
 
@@ -84,7 +84,7 @@ def test_the_code_page_of_the_cluster_is_that_of_its_files(tmp_path: Path) -> No
     stated = scenario("{all: {file: app.reg}}").replace("cluster:", "cluster:\n  code_page: 1250")
     app = loads(stated, folder=tmp_path).registry["NODE1"].at(KEY)
     assert app == KeyTree(NameMap.of([("Ort", Value.sz("Łódź"))]))
-    with pytest.raises(ScenarioError, match="7 is no code page of Windows"):
+    with pytest.raises(ScenarioError, match="unknown Windows code page 7"):
         loads(stated.replace("1250", "7"), folder=tmp_path)
 
 

@@ -39,10 +39,10 @@ def test_bytes_that_are_no_text(name: str, data: bytes, line: int, column: int, 
 @pytest.mark.parametrize(
     ("name", "says"),
     [
-        ("offline-edti.yaml", "no such file; did you mean 'offline-edit.yaml'?"),
-        ("frobnicate.yaml", "no such file; name one that is there"),
-        ("*.yml", "no such file; no name fits the pattern"),
-        ("nowhere/x.yaml", "no such file; there is no such folder"),
+        ("offline-edti.yaml", "file not found; did you mean 'offline-edit.yaml'?"),
+        ("frobnicate.yaml", "file not found; check the path"),
+        ("*.yml", "file not found; no file matches the pattern"),
+        ("nowhere/x.yaml", "file not found; the folder does not exist"),
     ],
 )
 def test_a_file_that_is_not_there_is_told_with_what_is(name: str, says: str) -> None:
@@ -52,12 +52,12 @@ def test_a_file_that_is_not_there_is_told_with_what_is(name: str, says: str) -> 
 
 
 def test_no_name_is_no_folder() -> None:
-    with pytest.raises(ScenarioError, match="is no name; a scenario is a YAML file"):
+    with pytest.raises(ScenarioError, match="the file name is empty; a scenario is a YAML file"):
         load("")
 
 
 def test_a_name_that_is_no_text_is_refused_before_a_history_names_it() -> None:
-    with pytest.raises(ScenarioError, match="has a name that is no text here"):
+    with pytest.raises(ScenarioError, match="the file name is not valid Unicode"):
         load("caf\udce9.yaml")
 
 
@@ -74,7 +74,7 @@ def test_a_malformed_reg_file_is_told_with_its_own_place(tmp_path: Path) -> None
     (tmp_path / "x.reg").write_text(head + lines)
     found = loads(text, file="s.yaml", folder=tmp_path)
     assert found.registry["NODE2"].at(("SOFTWARE", "X")) == KeyTree(NameMap.of([("B", Value.dword(1))]))
-    told = "passed over: dword: is not followed by hex digits, such as dword:00001f90"
+    told = "line skipped: expected hex digits after 'dword:', as in dword:00001f90"
     assert found.remarks == (f"{tmp_path / 'x.reg'}:4:11: {told}",)
     (tmp_path / "x.reg").write_text(lines)
     with pytest.raises(ScenarioError) as caught:
@@ -84,7 +84,7 @@ def test_a_malformed_reg_file_is_told_with_its_own_place(tmp_path: Path) -> None
 
 def test_a_reg_file_sets_up_no_cluster_database(tmp_path: Path) -> None:
     (tmp_path / "x.reg").write_text('REGEDIT4\n\n[HKEY_LOCAL_MACHINE\\Cluster\\X]\n"A"="b"\n', encoding="utf-8")
-    with pytest.raises(ScenarioError, match="which the cluster sets up; take them out"):
+    with pytest.raises(ScenarioError, match="which failsim generates; remove them"):
         loads(BASE.replace("  all:\n", "  NODE2: {file: x.reg}\n  all:\n"), folder=tmp_path)
 
 

@@ -26,9 +26,10 @@ from tests.wine.ledger import Met, differences
 
 KINDS = {
     "done": "completed successfully|Result Compared",
-    "absent": "[Uu]nable to find the specified|was not found|Error opening the file|: no file |is no hive that",
+    "absent": "[Uu]nable to find the specified|was not found|Error opening the file|' not found; |as a hive:",
     "type": "Unsupported registry data type|unknown type",
-    "data": "must be followed by a valid|is no number|does not fit|are no bytes in hex|cannot contain the text",
+    "data": "must be followed by a valid|is no number|does not fit|are no bytes in hex"
+    "|REG_MULTI_SZ cannot contain|is out of range for",
     "key": "Invalid (system|registry) key|remote machine|is no key below|local machine|no such node|unknown node"
     "|parameter is incorrect|access or create the specified",
     "syntax": "Invalid (syntax|command line|option)|has no switch|stands twice|nothing follows|needs a "

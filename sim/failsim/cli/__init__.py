@@ -23,7 +23,7 @@ GROUPS = {
         "runbook": ("rehearsing", "Check whether a script's registry changes survive a failover"),
     },
     "Get started": {
-        "demo": ("demonstrating", "Show how a registry change gets lost, and how to fix it"),
+        "demo": ("demonstrating", "Show how a registry change is lost, and how to fix it"),
         "examples": ("examples", "List or copy the example scenarios and scripts"),
     },
     "Work with a real cluster": {
@@ -56,7 +56,7 @@ COMMANDS = {name: entry for group in GROUPS.values() for name, entry in group.it
 
 EPILOG = """\b
 Examples:
-  failsim demo                           see a change get lost
+  failsim demo                           see how a change is lost
   failsim runbook change.ps1 --cluster cluster.yaml
                                          check a script before you run it
   failsim examples --copy scenarios      copy the examples to a folder

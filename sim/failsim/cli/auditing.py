@@ -18,22 +18,24 @@ from failsim.report.terminal import console
 
 @click.command(
     epilog=examples(
-        ("failsim audit cluster-NODE1", "as collected"),
-        ("failsim audit cluster-NODE1 --page audit.html", "as a page too"),
-        ("failsim audit cluster-NODE1.zip --json", "for your tools"),
+        ("failsim audit cluster-NODE1", "audit a collected cluster"),
+        ("failsim audit cluster-NODE1 --page audit.html", "also write a web page"),
+        ("failsim audit cluster-NODE1.zip --json", "print JSON"),
     )
 )
 @click.argument("cluster", metavar="CLUSTER")
-@click.option("--page", metavar="FILE", help="Write a web page of it there as well.")
+@click.option("--page", metavar="FILE", help="Also write the result to FILE as a web page.")
 @as_json
 def audit(cluster: str, page: str | None, as_json: bool) -> int:
-    """A real cluster as it was collected: which settings on its nodes will the next failover undo?
+    """Find registry settings that the next failover will revert.
 
-    CLUSTER is the folder that the script of 'failsim collector' writes on a node, or a .zip of it; or a folder of what
-    you have: a saved HKLM\\Cluster, printed cmdlets, each node's exported keys.
+    CLUSTER is the folder that the collector script writes (see 'failsim collector'), or a .zip of it. It can also be
+    a folder of files that you gathered yourself: a saved HKLM\\Cluster key, cluster cmdlet output, and registry
+    exports from each node.
 
-    Status 0: nothing; 1: an edit will be undone, or a checkpoint has no key to save; 3: inconclusive (a node was not
-    read, or two exports of a node disagree), or other findings only, which may be meant.
+    Exit code 0 means no findings. Exit code 1 means that a change will be reverted, or that a checkpointed key is
+    missing. Exit code 3 means that the result is inconclusive (a node was not read, or two exports of one node
+    disagree), or that there are only other findings, which may be intentional.
     """
     try:
         found = run_audit(cluster)
@@ -49,12 +51,13 @@ def audit(cluster: str, page: str | None, as_json: bool) -> int:
 
 
 @click.command(epilog=examples(("failsim collector --out collector.ps1", "")))
-@click.option("--out", metavar="FILE", help="Write there; by default to standard output.")
+@click.option("--out", metavar="FILE", help="Write the script to FILE instead of standard output.")
 def collector(out: str | None) -> None:
-    """The PowerShell script that collects a real cluster from one node, reading only, for 'audit'.
+    """Print a read-only PowerShell script that collects cluster data.
 
-    An administrator runs it once on one node. It says what it takes, masks values that look like secrets, and writes a
-    folder that can be looked through before anybody else gets it.
+    Run the script once, as an administrator, on one cluster node. It lists what it collects, masks values that look
+    like secrets, and writes a folder that you can review before you share it. Pass that folder to 'failsim audit' or
+    to 'failsim runbook --cluster'.
     """
     script = files("failsim").joinpath("data", "collector.ps1").read_text(encoding="ascii")
     data = "\r\n".join(script.splitlines()).encode() + b"\r\n"  # whoever wants to read it first opens it in Notepad

@@ -18,8 +18,8 @@ from failsim.text import WESTERN, is_code_page
 
 EPILOG = """\b
 Examples:
-  failsim hive show SOFTWARE.SAV            every key and value
-  failsim hive diff before.reg after.hiv    status 1 where they differ
+  failsim hive show SOFTWARE.SAV            list all keys and values
+  failsim hive diff before.reg after.hiv    compare two files
   failsim hive to-reg 00000001.CPT --out contoso.reg
   failsim hive from-reg contoso.reg --out contoso.hiv
 """
@@ -29,17 +29,17 @@ def _path(_context: click.Context, _option: click.Parameter, text: str | None) -
     try:
         return None if text is None else KeyPath.parse_hklm(text)
     except ValueError as error:
-        fail(f"failsim: --key: {error}; 'HKLM\\SOFTWARE\\Contoso' would be right")
+        fail(f"failsim: --key: {error}; expected a key such as 'HKLM\\SOFTWARE\\Contoso'")
 
 
 _key = click.option(
-    "--key", metavar="KEY", callback=_path, help="The key of a .reg file, such as 'HKLM\\SOFTWARE\\Contoso'."
+    "--key", metavar="KEY", callback=_path, help="Use only this key of a .reg file, such as HKLM\\SOFTWARE\\Contoso."
 )
 
 
 def _known(_context: click.Context, _option: click.Parameter, number: int) -> int:
     if not is_code_page(number):
-        fail(f"failsim: --code-page: {number} is no code page of Windows; 1250, 1251 or 932 would be")
+        fail(f"failsim: --code-page: unknown Windows code page {number}; use one such as 1250, 1251 or 932")
     return number
 
 
@@ -49,35 +49,40 @@ _page = click.option(
     metavar="NUMBER",
     default=WESTERN,
     callback=_known,
-    help=f"The Windows code page of a .reg file in ANSI; {WESTERN} if not given.",
+    help=f"Windows code page of ANSI .reg files (default: {WESTERN}).",
 )
 
 
 @click.group(epilog=EPILOG)
 def hive() -> None:
-    """Look into hive files (checkpoint images, saved hives) and .reg files, compare and convert them.
+    """Show, compare and convert registry hives and .reg files.
 
-    Which of the two a file is, its content says. Hives of version 1.3 to 1.5 are read, 1.5 is written. Of a .reg file
-    its top key is taken, or the one that --key names, and stands for the root of a hive.
+    A hive is a binary registry file, such as a cluster checkpoint (.CPT) or the output of 'reg save'. failsim detects
+    the file type from the content. It reads hive versions 1.3 to 1.5 and writes version 1.5. The top key of a .reg
+    file, or the key given with --key, corresponds to the root of a hive.
     """
 
 
-@hive.command(epilog=examples(("failsim hive show 00000001.CPT", "every key and value of an image")))
+@hive.command(epilog=examples(("failsim hive show 00000001.CPT", "view a checkpoint file")))
 @click.argument("file", metavar="FILE")
 @_key
 @_page
 def show(file: str, key: KeyPath | None, code_page: int) -> None:
-    """Every key and value in a hive or a .reg file."""
+    """List all keys and values in a hive or a .reg file."""
     show_file(_read(file, key, code_page), console())
 
 
-@hive.command(epilog=examples(("failsim hive diff before.reg after.hiv", "in any combination")))
+@hive.command(epilog=examples(("failsim hive diff before.reg after.hiv", "compare a .reg file with a hive")))
 @click.argument("before", metavar="A")
 @click.argument("after", metavar="B")
 @_key
 @_page
 def diff(before: str, after: str, key: KeyPath | None, code_page: int) -> int:
-    """What turns A into B: '+' appears, '-' vanishes, '!' changes. Status 1 where they differ."""
+    """Compare two hives or .reg files.
+
+    Lists the changes from A to B: '+' is added, '-' is deleted, and '!' is changed. The exit code is 1 if the files
+    differ.
+    """
     try:
         one, other = read_two((_bytes(before), before), (_bytes(after), after), key, code_page)
     except FileError as error:
@@ -91,11 +96,11 @@ def diff(before: str, after: str, key: KeyPath | None, code_page: int) -> int:
 @click.argument("file", metavar="FILE")
 @_key
 @_page
-@click.option("--out", metavar="FILE", help="Write there; by default to standard output.")
+@click.option("--out", metavar="FILE", help="Write to FILE instead of standard output.")
 def to_reg(file: str, key: KeyPath | None, code_page: int, out: str | None) -> None:
-    r"""A hive as a .reg file.
+    r"""Convert a hive to a .reg file.
 
-    It stands under --key, by default HKEY_LOCAL_MACHINE\SOFTWARE\Hive.
+    A hive does not record its key path, so give it with --key (default: HKEY_LOCAL_MACHINE\SOFTWARE\Hive).
     """
     try:
         data = as_reg(_read(file, key, code_page), key)
@@ -113,11 +118,11 @@ def to_reg(file: str, key: KeyPath | None, code_page: int, out: str | None) -> N
 @click.argument("file", metavar="FILE")
 @_key
 @_page
-@click.option("--out", metavar="FILE", required=True, help="The hive to write.")
+@click.option("--out", metavar="FILE", required=True, help="The hive file to write.")
 def from_reg(file: str, key: KeyPath | None, code_page: int, out: str) -> None:
-    """A .reg file as a hive of version 1.5.
+    """Convert a .reg file to a hive (version 1.5).
 
-    Its top key, or the one of --key, is the root.
+    The file's top key, or the key given with --key, becomes the root of the hive.
     """
     try:
         write(out, as_hive(_read(file, key, code_page)))
@@ -142,9 +147,11 @@ def _remark(file: RegistryFile) -> None:
 def _bytes(name: str) -> bytes:
     path = Path(name)
     if path.is_char_device():
-        fail(f"{name}: is a device, which may have no end; name a hive or a .reg file")
+        fail(f"{name}: expected a hive or a .reg file, found a device")
     protect(path)
     try:
         return path.read_bytes()
+    except FileNotFoundError:
+        fail(f"{name}: file not found")
     except OSError as error:
-        fail(f"{name}: cannot be read: {error.strerror}; name a hive or a .reg file")
+        fail(f"{name}: cannot read the file: {error.strerror}")

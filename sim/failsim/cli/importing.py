@@ -28,15 +28,15 @@ def load_cluster(name: str, profile: str | None = None) -> Scenario:
         cluster = read_cluster(name)
         if lost := [each.name for each in cluster.resources if each.checkpoints and not cluster.runs(each)]:
             raise ClusterError(
-                f"{name}: does not tell where {lost[0]} runs, which decides what is kept; bring what "
-                "'Get-ClusterResource | ConvertTo-Json' prints with it"
+                f"{name}: cannot determine the owner node of resource '{lost[0]}'; add a file with the output of "
+                "'Get-ClusterResource | ConvertTo-Json'"
             )
         found = imported(cluster, "registry")
         scenario = scenario_imported(found)
     except ClusterError as error:
         fail(str(error))
     except ScenarioError as error:
-        fail(f"{name}: comes to no scenario: {error.problem}")
+        fail(f"{name}: cannot convert the cluster to a scenario: {error.problem}")
     for line in found.notes:
         note(one_line(line))
     return scenario if profile is None else scenario.under(Profile(profile))
@@ -46,21 +46,24 @@ def load_cluster(name: str, profile: str | None = None) -> Scenario:
     "import", epilog=options.examples(("failsim import cluster-NODE1 --out my.yaml", "then: failsim run my.yaml"))
 )
 @click.argument("cluster", metavar="CLUSTER")
-@click.option("--out", metavar="FILE", required=True, help="The scenario to write; its .reg files stand beside.")
+@click.option("--out", metavar="FILE", required=True, help="The scenario file to create (.yaml).")
 def import_(cluster: str, out: str) -> None:
-    """A scenario of a real cluster, as it was collected: for every question that you have on it.
+    """Convert a collected cluster to a scenario file.
 
-    CLUSTER is the folder that the script of 'failsim collector' writes on a node, or a .zip of it; or a folder of what
-    you have: a saved HKLM\\Cluster, printed cmdlets, each node's exported keys. Groups are where
-    they are, each node has its own registry. What was left out or assumed stands in 'about', and on standard error.
+    CLUSTER is the folder that the collector script writes, or any other input that 'failsim audit' accepts. The
+    scenario has the cluster's roles on their current owner nodes, and each node's registry. Add steps to it, or pass
+    it to 'failsim runbook --cluster'.
+
+    The registry data is written to .reg files in a folder named after FILE. Omissions and assumptions are listed on
+    standard error and under 'about' in the scenario.
     """
     path = Path(out)
     folder = path.with_suffix("")
     if path.suffix not in (".yaml", ".yml"):
-        fail(f"{out}: is no name of a scenario; {folder.name}.yaml would be")
+        fail(f"{out}: the file name must end in .yaml or .yml, such as {folder.name}.yaml")
     for each in (path, folder):
         if each.exists() or each.is_symlink():
-            fail(f"{each}: is there already; name a new file")
+            fail(f"{each}: already exists; choose another name for --out")
     try:
         found = imported(read_cluster(cluster), folder.name)
         with TemporaryDirectory(prefix="failsim-") as trial:  # what cannot be loaded is not written
@@ -70,9 +73,9 @@ def import_(cluster: str, out: str) -> None:
     except ClusterError as error:
         fail(str(error))
     except ScenarioError as error:
-        fail(f"{cluster}: comes to no scenario: {error.problem}")
+        fail(f"{cluster}: cannot convert the cluster to a scenario: {error.problem}")
     except OSError as error:
-        fail(f"{out}: cannot be written: {error.strerror}; name a file in a folder that is there")
+        fail(f"{out}: cannot write the file: {error.strerror}; check that the folder exists and is writable")
     for line in found.notes:
         note(one_line(line))
     say_written(out)

@@ -18,14 +18,20 @@ GROUNDS = ("files", "wine")
 
 @click.command(
     epilog=options.examples(
-        ("failsim live my.yaml --dir cluster", "a minute of the scenario in a second"),
-        ("failsim hive show cluster/NODE1/SYSTEM", "what it left in a node's registry"),
+        ("failsim live my.yaml --dir cluster", "run at 60 times real speed"),
+        ("failsim hive show cluster/NODE1/SYSTEM", "view a node's registry afterward"),
     )
 )
 @click.argument("scenario")
-@click.option("--dir", "folder", required=True, metavar="DIR", help="Where the nodes and the quorum disk are put.")
-@click.option("--on", "ground", type=click.Choice(GROUNDS), default="files", help="Hive files, or Wine prefixes.")
-@click.option("--speed", type=float, default=60.0, show_default=True, help="Seconds of the scenario in a real one.")
+@click.option("--dir", "folder", required=True, metavar="DIR", help="Empty folder for the nodes and the quorum disk.")
+@click.option(
+    "--on",
+    "ground",
+    type=click.Choice(GROUNDS),
+    default="files",
+    help="Keep each node's registry in hive files (default) or in a Wine prefix.",
+)
+@click.option("--speed", type=float, default=60.0, help="Scenario seconds per real second (default: 60).")
 @options.policy
 @options.until
 @options.verdict_as_json
@@ -40,16 +46,18 @@ def live(
     as_json: bool,
     history: str | None,
 ) -> int:
-    """Run a scenario on real processes and files, and judge it as 'run' does.
+    """Run a scenario with real processes and files (Linux only).
 
-    Each node is a folder of DIR with its registry, the quorum disk another, with the checkpoint images in it; they
-    stay. With '--on wine' a node's folder is a Wine prefix: 'WINEPREFIX=DIR/NODE1 wine reg query ...' looks into it.
-    Crashes are SIGKILL. Linux only.
+    The result has the same form as that of 'failsim run'. DIR gets one folder for each node's registry and one for
+    the quorum disk with its checkpoint files. The folders remain after the run. A node crash is a SIGKILL.
+
+    With '--on wine', each node's folder is a Wine prefix, which you can inspect with
+    'WINEPREFIX=DIR/NODE1 wine reg query KEY'.
     """
     if not sys.platform.startswith("linux"):
-        fail("failsim: 'live' needs Linux processes and file locks; 'failsim run' simulates the same anywhere")
+        fail("failsim: 'live' works only on Linux; use 'failsim run' to simulate the scenario")
     if not speed > 0:
-        fail(f"failsim: --speed {speed:g}: time has to pass; name a number above 0")
+        fail(f"failsim: --speed must be greater than 0, not {speed:g}")
     from failsim.live import wine  # noqa: PLC0415 - only Linux has what it imports
     from failsim.live.run import run as run_live  # noqa: PLC0415
 
@@ -58,11 +66,11 @@ def live(
         fail(f"failsim: --on wine: {absent}")
     loaded = load(scenario)
     try:
-        so_far = f"what there is lies in {folder}, and a run begins in an empty folder"
+        so_far = f"delete the partial files in {folder} before you run it again"
         with ending_with(f"{scenario}: interrupted: the run is not complete; {so_far}"), runs_of(loaded):
             done = run_live(loaded, Path(folder), ground=ground, speed=speed, policy=policy, until=until)
     except OSError as error:
-        fail(f"{folder}: {error.strerror}; name a folder that can be made")
+        fail(f"{folder}: cannot write to the folder: {error.strerror}; choose another folder")
     verdict = Verdict(done.history, file=loaded.file)
     if history is not None:
         write_history(history, verdict)
@@ -70,5 +78,5 @@ def live(
         print_json([verdict.to_json()])
     else:
         print_verdict(verdict)
-        print(f"nodes and quorum disk: {folder}; at most {done.lag:.2f} s late", file=sys.stderr)
+        print(f"Node and quorum disk files are in {folder}. Events ran up to {done.lag:.2f} s late.", file=sys.stderr)
     return status_of(verdict.passed)

@@ -23,41 +23,49 @@ def _policy(_context: click.Context, _option: click.Parameter, name: str | None)
     return None if name is None else Policy(name)
 
 
-def _micros(_context: click.Context, _option: click.Parameter, text: str | None) -> int | None:
+def _micros(_context: click.Context, option: click.Parameter, text: str | None) -> int | None:
     try:
         return None if text is None else parse_time(text)
     except ValueError as error:
-        fail(f"failsim: --until {text!r}: {error}")
+        fail(f"failsim: --{option.name} {text!r}: {error}")
 
 
 scenarios = click.argument("scenarios", nargs=-1, required=True, metavar="SCENARIO...")
-seed = click.option("--seed", type=int, help="Draw every choice (windows, ties, faults of 'may') from this number.")
+seed = click.option("--seed", type=int, help="Choose timings and optional faults at random, using this seed.")
 policy = click.option(
     "--policy",
     type=click.Choice(POLICIES),
     callback=_policy,
-    help="What a restore does with local changes; by default the scenario's.",
+    help="How a checkpoint restore treats unsaved changes. Windows uses overwrite; the others are what-if designs "
+    "(default: as in the YAML file).",
 )
 profile = click.option(
-    "--profile", type=click.Choice(PROFILES), help="The generation of the product; by default the scenario's."
+    "--profile",
+    type=click.Choice(PROFILES),
+    help="Windows Server family: nt4 is NT 4.0 to 2003, wsfc is 2008 R2 and later (default: as in the YAML file).",
 )
-until = click.option("--until", metavar="TIME", callback=_micros, help="End the run then, such as 10min.")
-until_each = click.option("--until", metavar="TIME", callback=_micros, help="End each run then, such as 10min.")
+until = click.option("--until", metavar="TIME", callback=_micros, help="Stop at this simulated time, such as 10min.")
+until_each = click.option(
+    "--until", metavar="TIME", callback=_micros, help="Stop each run at this simulated time, such as 10min."
+)
 within = click.option(
-    "--within", metavar="TIME", callback=_micros, help="Explore for so long at most, such as 60s, and say what is left."
+    "--within",
+    metavar="TIME",
+    callback=_micros,
+    help="Stop checking after this much real time, such as 60s, and report what was not checked.",
 )
 jobs = click.option(
-    "--jobs", type=click.IntRange(min=1), metavar="N", help="So many processes; by default one a processor."
+    "--jobs", type=click.IntRange(min=1), metavar="N", help="Number of worker processes (default: one per CPU)."
 )
 jobs_searching = click.option(
-    "--jobs", type=click.IntRange(min=1), metavar="N", help="So many processes; by default one, which knows all states."
+    "--jobs", type=click.IntRange(min=1), metavar="N", help="Number of worker processes (default: 1)."
 )
 searched = click.option(
-    "--search", type=click.Choice(["states", "histories"]), default="states", hidden=True, help="How to look."
+    "--search", type=click.Choice(["states", "histories"]), default="states", hidden=True, help="Search algorithm."
 )
-as_json = click.option("--json", "as_json", is_flag=True, help="The result as JSON.")
-verdict_as_json = click.option("--json", "as_json", is_flag=True, help="The verdict as JSON, as 'run' gives it.")
-history = click.option("--history", metavar="FILE", help="Write the history there, an event a line.")
+as_json = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+verdict_as_json = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON, as 'run' does.")
+history = click.option("--history", metavar="FILE", help="Write all events of the run to FILE, as JSON Lines.")
 
 
 def examples(*calls: tuple[str, str]) -> str:

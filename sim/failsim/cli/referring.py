@@ -12,21 +12,25 @@ from failsim.history.schema import schema as of_history
 from failsim.report import fidelity as ledgers
 from failsim.report.profile import differences, show
 from failsim.report.terminal import console
+from failsim.scenario.document import one_of
 from failsim.scenario.schema import schema as of_scenario
 
 
 @click.command(
     epilog=options.examples(
-        ("failsim fidelity | less", "the ledger, chapter by chapter"),
-        ("failsim fidelity --markdown > ledger.md", "the same as a page"),
+        ("failsim fidelity | more", "read the list"),
+        ("failsim fidelity --markdown > fidelity.md", "save it as Markdown"),
     )
 )
-@click.option("--json", "as_json", is_flag=True, help="Write the ledger as JSON.")
-@click.option("--markdown", "as_markdown", is_flag=True, help="Write the ledger as a Markdown page.")
+@click.option("--json", "as_json", is_flag=True, help="Print the list as JSON.")
+@click.option("--markdown", "as_markdown", is_flag=True, help="Print the list as Markdown.")
 def fidelity(as_json: bool, as_markdown: bool) -> int:
-    """What of this is the product's word and what is assumed: every clause, its source, and how to set it otherwise."""
+    """List which behavior Microsoft documents and which is assumed.
+
+    Each entry describes one behavior of the simulated cluster, with its source and any setting that changes it.
+    """
     if as_json and as_markdown:
-        raise click.UsageError("--json and --markdown exclude each other; give one")
+        raise click.UsageError("--json and --markdown cannot be used together")
     ledger = ledgers.read()
     if as_json:
         print_json([msgspec.to_builtins(ledger)])
@@ -39,32 +43,40 @@ def fidelity(as_json: bool, as_markdown: bool) -> int:
 
 @click.command(
     epilog=options.examples(
-        ("failsim profile", "where nt4 and wsfc differ"),
-        ("failsim profile wsfc --release 2016", "every number of Server 2016"),
+        ("failsim profile", "compare nt4 with wsfc"),
+        ("failsim profile wsfc --release 2016", "show all values for Server 2016"),
     )
 )
 @click.argument("name", required=False, type=click.Choice([each.value for each in Profile]), metavar="[nt4|wsfc]")
-@click.option("--release", metavar="NAME", help="One of its releases, such as 2016; the usual one if left out.")
+@click.option("--release", metavar="NAME", help="Windows Server version (default: 2003 for nt4, 2012 R2 for wsfc).")
 def profile(name: str | None, release: str | None) -> None:
-    """The numbers of a generation of the product, each with its source; without one, where the generations differ."""
+    """Show the timeouts and defaults of each Windows Server version.
+
+    A profile is a family of versions: nt4 is NT 4.0 to Server 2003, and wsfc is Server 2008 R2 and later. Give a
+    profile to list its values with their sources, or omit it to see how the two differ.
+    """
     if name is None:
         if release is not None:
-            fail("failsim: --release goes with one generation; name nt4 or wsfc")
+            fail("failsim: --release requires a profile, as in 'failsim profile wsfc --release 2016'")
         differences(console())
         return
     known = GENERATIONS[Profile(name)].releases
     if release is not None and release not in known:
-        fail(f"failsim: '{name}' has no release {release!r}; it has {', '.join(known)}")
+        fail(f"failsim: unknown release {release!r} for profile '{name}'; must be {one_of(known)}")
     show(Profile(name), release, console())
 
 
 @click.command(
     epilog=options.examples(
-        ("failsim schema > failsim.schema.json", "name it in your editor's YAML settings"),
-        ("failsim schema history", "a line of a history, for your tools"),
+        ("failsim schema > failsim.schema.json", "for your editor's YAML settings"),
+        ("failsim schema history", "for tools that read --history"),
     )
 )
 @click.argument("what", required=False, default="scenario", type=click.Choice(("scenario", "history")))
 def schema(what: str) -> None:
-    """The JSON Schema of the scenario language, for editors; or of a line of a history, for your tools."""
+    """Print the JSON Schema of scenario files or history files.
+
+    The scenario schema (the default) gives your editor completion and validation. The history schema describes one
+    line of the file that 'failsim run --history' writes.
+    """
     print_json([of_history() if what == "history" else of_scenario()])

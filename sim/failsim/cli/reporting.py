@@ -16,25 +16,25 @@ from failsim.report.page import comparison
 from failsim.report.story import in_a_line
 from failsim.report.terminal import console, say
 
-INTERRUPTED = "failsim: interrupted: nothing is written; the same call begins anew"
+INTERRUPTED = "failsim: interrupted: the reports are not complete; run the command again"
 
 
 @click.command(
     epilog=options.examples(
-        ("failsim report my.yaml --out out", "all forms of it"),
-        ("failsim report my.yaml --out out --form markdown", "only the ticket"),
-        ("failsim report my.yaml --out out --form question", "a page to guess with"),
+        ("failsim report my.yaml --out out", "write the default reports"),
+        ("failsim report my.yaml --out out --form markdown", "write Markdown only"),
+        ("failsim report my.yaml --out out --form question", "write a quiz page"),
         ("failsim report scenarios/*.yaml --out out", "one junit.xml for all"),
     )
 )
 @options.scenarios
-@click.option("--out", "folder", required=True, metavar="DIR", help="Where the files are put.")
+@click.option("--out", "folder", required=True, metavar="DIR", help="Folder for the reports.")
 @click.option(
     "--form",
     "forms",
     type=click.Choice(FORMS),
     multiple=True,
-    help="Only this; several may be given. By default all but 'question': a page that hides the answer.",
+    help="Write only this format (repeatable). Default: all except 'question', a quiz page that hides the result.",
 )
 @options.seed
 @options.policy
@@ -49,12 +49,16 @@ def report(
     profile: str | None,
     until: int | None,
 ) -> int:
-    """Run scenarios and write what others read: a web page, a ticket, CI's test results, a trace, a figure.
+    """Run scenarios and write HTML, Markdown, JUnit and other reports.
 
-    NAME.html to look into, step by step; NAME.md for a ticket (Markdown); junit.xml for CI, one file for all
-    scenarios; NAME.trace.json (Chrome trace) for Perfetto or speedscope; NAME.svg and NAME.png for papers and slides,
-    which need matplotlib: python -m pip install matplotlib. Pages of several scenarios have an index.html. The
-    names of the files are printed.
+    \b
+    NAME.html           interactive timeline (index.html links several)
+    NAME.md             Markdown summary for a ticket
+    junit.xml           test results for CI, one file for all scenarios
+    NAME.trace.json     Chrome trace for Perfetto or speedscope
+    NAME.svg, NAME.png  figure; needs 'python -m pip install matplotlib'
+
+    Prints the path of each file that it writes.
     """
     verdicts = []
     with ending_with(INTERRUPTED):
@@ -77,21 +81,29 @@ def report(
     )
 )
 @options.scenarios
-@click.option("--policy", "policies", type=click.Choice(POLICIES), multiple=True, help="Under this one; give several.")
-@click.option("--profile", "profiles", type=click.Choice(PROFILES), multiple=True, help="Under this one; give several.")
-@click.option("--seed", type=int, help="Draw every choice from this number, in each run.")
-@click.option("--page", metavar="FILE", required=True, help="Where the web page is written.")
+@click.option(
+    "--policy", "policies", type=click.Choice(POLICIES), multiple=True, help="Restore policy to compare (repeatable)."
+)
+@click.option(
+    "--profile",
+    "profiles",
+    type=click.Choice(PROFILES),
+    multiple=True,
+    help="Windows Server family to compare (repeatable).",
+)
+@click.option("--seed", type=int, help="Choose timings and optional faults at random, using this seed in each run.")
+@click.option("--page", metavar="FILE", required=True, help="The web page to write.")
 def compare(
     scenarios: Sequence[str], policies: Sequence[str], profiles: Sequence[str], seed: int | None, page: str
 ) -> int:
-    """Put runs side by side on a web page that moves them in time together.
+    """Show several runs side by side on a web page.
 
-    One scenario under several policies or profiles, or several scenarios: the same change by different procedures.
-    What becomes of the writes in each is printed as well.
+    Compare several scenarios, or one scenario under several policies or profiles. The runs share one time control on
+    the page. A one-line result for each run is also printed.
     """
     settings = list(product(scenarios, policies or (None,), profiles or (None,)))
     if len(set(settings)) < 2:
-        raise click.UsageError("one run cannot be compared; give --policy twice, --profile twice, or two scenarios")
+        raise click.UsageError("need at least two runs; give two scenarios, --policy twice, or --profile twice")
     verdicts = {}
     with ending_with(INTERRUPTED):
         for name, policy, profile in settings:

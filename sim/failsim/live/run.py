@@ -40,14 +40,12 @@ class LiveRun(msgspec.Struct, frozen=True):
 def unreal(scenario: Scenario) -> str | None:
     """Why a scenario cannot run live, in one sentence; None where it can."""
     if scenario.cluster.profile is not Profile.NT4:
-        return (
-            f"profile {scenario.cluster.profile.value!r} keeps its images on every node; 'failsim run' simulates that"
-        )
+        return f"'live' does not support profile {scenario.cluster.profile.value!r}; use 'failsim run' to simulate it"
     faults = [step.act for step in scenario.steps if isinstance(step.act, Fault)]
     faults += [may.act for may in scenario.may if isinstance(may.act, Fault)]
     for fault in faults:
         if fault.kind in SIMULATED:
-            return f"the fault {fault.kind.value!r} can only be simulated; 'failsim run' does"
+            return f"'live' does not support fault {fault.kind.value!r}; use 'failsim run' to simulate it"
     return None
 
 
@@ -69,7 +67,7 @@ def run(
     if reason is not None:
         raise RunError(reason)
     if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
-        raise RunError(f"{folder} is not an empty folder; name one that is, or that does not exist")
+        raise RunError(f"{folder} is not an empty folder; choose an empty or new folder")
     folder.mkdir(parents=True, exist_ok=True)
     begun: list[LiveGround] = []
 

@@ -108,7 +108,7 @@ def build_agent(cache: Path | None = None) -> Path:
         command = [COMPILER, *flags, str(SOURCE), "-o", str(made), "-ladvapi32"]
         done = subprocess.run(command, capture_output=True, text=True, encoding="utf-8", check=False)
         if done.returncode:
-            raise WineError(f"{SOURCE.name} does not build: {done.stderr.strip().splitlines()[0]}")
+            raise WineError(f"cannot compile the Wine helper {SOURCE.name}: {done.stderr.strip().splitlines()[0]}")
         made.replace(program)  # whole or not at all, whoever else builds it at the same time
     return program
 
@@ -275,7 +275,7 @@ class Agent:
             while message:
                 message = message[self._process.stdin.write(message) or 0 :]
         except (OSError, ValueError):  # its end of the pipe is closed, or ours
-            raise WineError(f"the agent of {self.prefix.folder} is gone") from None
+            raise WineError(f"the Wine helper process for {self.prefix.folder} has exited") from None
         number, *answer = self._line(patience).split(" ")
         if number == "0":
             return answer
@@ -284,7 +284,7 @@ class Agent:
         try:
             error = Win32(int(number))
         except ValueError:
-            raise WineError(f"{words[0]} in {self.prefix.folder} failed with the Win32 error {number}") from None
+            raise WineError(f"{words[0]} in {self.prefix.folder} failed with Win32 error {number}") from None
         raise Win32Error(error, words[0])
 
     def _line(self, patience: float) -> str:
@@ -293,10 +293,10 @@ class Agent:
         while (end := self._got.find(b"\n", seen)) < 0:
             seen = len(self._got)
             if not select.select([self._process.stdout], [], [], patience)[0]:
-                raise WineError(f"the agent of {self.prefix.folder} has not answered for {patience:.0f} s")
+                raise WineError(f"the Wine helper for {self.prefix.folder} timed out after {patience:.0f} s")
             block = os.read(self._process.stdout.fileno(), 1 << 20)
             if not block:
-                raise WineError(f"the agent of {self.prefix.folder} is gone")
+                raise WineError(f"the Wine helper process for {self.prefix.folder} has exited")
             self._got += block
         line = self._got[:end].decode("ascii")
         del self._got[: end + 1]
@@ -404,7 +404,7 @@ def _read_tree(words: Sequence[str]) -> KeyTree:
             closed(int(words[at + 1]))
             path.append(_Key(_name(words[at + 2]), None if words[at + 3] == "-" else _name(words[at + 3])))
         else:
-            assert words[at] == "v", f"the word {words[at]!r} stands where a key or value begins"
+            assert words[at] == "v", f"unexpected {words[at]!r} from the Wine helper; expected a key or a value"
             path[-1].values.append((_name(words[at + 1]), Value(int(words[at + 2]), _bytes(words[at + 3]))))
         at += 4
     closed(0)
@@ -431,7 +431,7 @@ class Prefix:
         prefix._boot()
         prefix.shut_down()
         if not (prefix.folder / "system.reg").is_file():
-            raise WineError(f"wineboot made no registry in {prefix.folder}")
+            raise WineError(f"wineboot did not create a registry in {prefix.folder}")
         return prefix
 
     @staticmethod
@@ -459,7 +459,7 @@ class Prefix:
     def copy_to(self, folder: Path) -> Prefix:
         """A copy of a prefix that does not run. The programs of its `windows` folder are shared (hard links)."""
         if self.server() is not None:
-            raise WineError(f"{self.folder} is in use; shut it down before it is copied")
+            raise WineError(f"{self.folder} is in use; shut it down before you copy it")
         programs = str(self.folder / "drive_c" / "windows")
 
         def copied(source: str, target: str) -> str:
@@ -499,7 +499,7 @@ class Prefix:
                 check=False,
             )
         except subprocess.TimeoutExpired:
-            raise WineError(f"wineboot took longer than {PATIENCE:.0f} s in {self.folder}") from None
+            raise WineError(f"wineboot timed out after {PATIENCE:.0f} s in {self.folder}") from None
 
     def start_agent(self, program: Path | None = None) -> Agent:
         """Start the agent, and with the first one the machine. Raises WineError."""

@@ -63,9 +63,9 @@ def read_file(data: bytes, source: str, key: KeyPath | None = None, code_page: i
         except HiveError as error:
             raise FileError(f"{source}: {error}") from None
     if not data:
-        raise FileError(f"{source}: the file is empty; a hive begins with 'regf', a .reg file with its version")
+        raise FileError(f"{source}: the file is empty; expected a hive or a .reg file")
     if b"\0\0" in data[:64]:
-        raise FileError(f"{source}: the file is neither a hive nor a .reg file; a hive would begin with 'regf'")
+        raise FileError(f"{source}: unknown file format; expected a hive or a .reg file")
     try:
         return _reg_file(data, source, key, code_page)
     except RegTextError as error:
@@ -77,11 +77,11 @@ def _reg_file(data: bytes, source: str, key: KeyPath | None, code_page: int) -> 
     gone = sum(isinstance(entry, (RegDeleteKey, RegDeleteValue)) for entry in entries.entries)
     named = {entry.key for entry in entries.entries if not isinstance(entry, RegDeleteKey)}
     if not named:
-        raise FileError(f"{source}: the file names no key that it sets; a [KEY] in brackets would")
+        raise FileError(f"{source}: the file sets no keys under HKEY_LOCAL_MACHINE; expected a [KEY] line")
     top = key if key is not None else common(named)
     tree = apply_reg(EMPTY, entries).at(top)
     if tree is None:
-        raise FileError(f"{source}: the file holds nothing of HKLM\\{top}; its top key is {common(named).hklm}")
+        raise FileError(f"{source}: key HKLM\\{top} not found; the file's top key is {common(named).hklm}")
     return RegistryFile(source, tree, top, None, gone, entries.remarks)
 
 
@@ -93,7 +93,7 @@ def remarks_on(file: RegistryFile | RegFile, source: str) -> list[str]:
     """What is to be said of a file: a line each, with its place, and how many more there are."""
     lines = [f"{source}:{each.line}:{each.column}: {each.message}" for each in file.remarks[:SAID]]
     more = len(file.remarks) - len(lines)
-    return [*lines, f"{source}: {more} more lines like these"] if more else lines
+    return [*lines, f"{source}: further warnings not shown: {more}"] if more else lines
 
 
 def read_two(

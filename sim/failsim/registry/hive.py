@@ -77,7 +77,7 @@ def name_hash(name: str) -> bytes:
     folded = upcase(name)
     units: Sequence[int] = folded.encode("ascii") if folded.isascii() else _units(folded)
     if len(units) > KEY_NAME_LIMIT:
-        raise ValueError(f"a key's name has {len(units)} UTF-16 units; at most {KEY_NAME_LIMIT} are allowed")
+        raise ValueError(f"a key name has {len(units)} characters; the limit is {KEY_NAME_LIMIT}")
     number: int = sum(map(mul, units, _POWERS[KEY_NAME_LIMIT - len(units) :])) & NIL
     return number.to_bytes(4, "little")
 

@@ -29,7 +29,8 @@ from failsim.registry.values import Value
 
 _NO_VALUES: NameMap[Value] = NameMap()
 _NO_KEYS: NameMap[KeyTree] = NameMap()
-_STATES = ("lies within a cell", "is not in use", "was reached before")
+_CORRUPT = "the hive is corrupt: "
+_STATES = ("is inside another cell", "is a free cell", "is already used by another record")
 
 
 class HiveHeader(msgspec.Struct, frozen=True):
@@ -44,25 +45,25 @@ class HiveHeader(msgspec.Struct, frozen=True):
 def read_header(data: bytes | memoryview) -> HiveHeader:
     """The base block of a hive, checked. HiveError for what is no hive, or none that can be read."""
     if data[:4] != hive.SIGNATURE:
-        raise HiveError(0, "the file is no hive; one begins with 'regf'")
+        raise HiveError(0, "the file is not a registry hive; expected the signature 'regf'")
     if len(data) < 2 * PAGE:
-        raise HiveError(len(data), f"the file is cut off after {len(data)} bytes; a hive has at least {2 * PAGE}")
+        raise HiveError(len(data), f"the file is truncated; a hive has at least {2 * PAGE} bytes")
     _, first, second, written, major, minor, kind, layout, root, size, _, _ = hive.HEADER.unpack_from(data)
     stored, computed = struct.unpack_from("<I", data, 508)[0], hive.checksum(bytes(data[:508]))
     if stored != computed:
-        raise HiveError(508, f"the header's checksum is {stored:#010x}; {computed:#010x} would fit its bytes")
+        raise HiveError(508, f"{_CORRUPT}the header checksum is {stored:#010x}; expected {computed:#010x}")
     if kind != 0:
-        raise HiveError(28, f"the file is a transaction log (type {kind}); the hive itself has type 0")
+        raise HiveError(28, f"the file is a transaction log (type {kind}); use the hive file that it belongs to")
     if major != 1 or minor not in (3, 4, 5) or layout != 1:
-        shown = f"{major}.{minor}" if layout == 1 else f"{major}.{minor} in layout {layout}"
-        raise HiveError(20, f"the hive has version {shown}; 1.3, 1.4 and 1.5 can be read")
+        shown = f"{major}.{minor}" if layout == 1 else f"{major}.{minor} (format {layout})"
+        raise HiveError(20, f"hive version {shown} is not supported; expected 1.3, 1.4 or 1.5")
     if first != second:
         told = f"the hive is dirty: its last write was interrupted (sequence numbers {first} and {second} differ)"
-        raise HiveError(4, f"{told}; let Windows load and unload it, which replays its log")
+        raise HiveError(4, f"{told}; run 'reg load' and 'reg unload' on it to apply its transaction log")
     if size == 0 or size % PAGE:
-        raise HiveError(40, f"the bins take {size} bytes; a multiple of {PAGE} would be right")
+        raise HiveError(40, f"{_CORRUPT}the data size is {size} bytes; expected a multiple of {PAGE}")
     if len(data) < PAGE + size:
-        raise HiveError(len(data), f"the file is cut off after {len(data)} bytes; its header says {PAGE + size}")
+        raise HiveError(len(data), f"the file is truncated; its header specifies {PAGE + size} bytes")
     return HiveHeader(minor, written, root, size)
 
 
@@ -90,12 +91,13 @@ def _cells(data: bytes, end: int) -> bytearray:
     while at < end:
         signature, own, size, _ = BIN.unpack_from(data, at)
         if signature != b"hbin":
-            raise HiveError(at, f"a bin begins with {signature!r}; 'hbin' would be right")
+            raise HiveError(at, f"{_CORRUPT}a bin has the signature {signature!r}; expected 'hbin'")
         if own != at - PAGE:
-            raise HiveError(at + 4, f"a bin says that it lies at {own}; it lies at {at - PAGE}")
+            raise HiveError(at + 4, f"{_CORRUPT}a bin records its offset as {own}; expected {at - PAGE}")
         stop = at + size
         if size == 0 or size % PAGE or stop > end:
-            raise HiveError(at + 8, f"a bin has {size} bytes; a multiple of {PAGE}, at most {end - at}, would be right")
+            wanted = f"expected a multiple of {PAGE}, at most {end - at}"
+            raise HiveError(at + 8, f"{_CORRUPT}a bin has {size} bytes; {wanted}")
         at += 32
         while at < stop:
             (size,) = size_at(data, at)
@@ -105,7 +107,7 @@ def _cells(data: bytes, end: int) -> bytearray:
             else:
                 marks[(at - PAGE) >> 3] = 2
             if size & 7 or size == 0 or at + size > stop:
-                raise HiveError(at, f"a cell has {size} bytes; a multiple of 8, at most {stop - at}, would be right")
+                raise HiveError(at, f"{_CORRUPT}a cell has {size} bytes; expected a multiple of 8, at most {stop - at}")
             at += size
     return marks
 
@@ -144,7 +146,7 @@ class _Reader:
         parents, start, depth = [NIL], 0, 0
         while parents:
             if depth > hive.DEPTH_LIMIT:
-                self._fail(self.places[start], f"keys lie deeper than {hive.DEPTH_LIMIT} levels, which Windows allows")
+                self._fail(self.places[start], f"keys are nested more than {hive.DEPTH_LIMIT} levels deep")
             level = self.places[start:]
             start, depth = start + len(level), depth + 1
             parents = self._level(level, parents)
@@ -152,7 +154,7 @@ class _Reader:
         return self._built()
 
     def _fail(self, cell: int, message: str) -> NoReturn:
-        raise HiveError(cell + PAGE, message)
+        raise HiveError(cell + PAGE, _CORRUPT + message)
 
     def _reach(self, cell: int, what: str, source: int, least: int) -> int:
         """Mark a cell as reached; how many bytes it holds, at least so many. `source` is the record that names it."""
@@ -161,15 +163,15 @@ class _Reader:
         self.marks[cell >> 3] = 3
         size = -int(CELL.unpack_from(self.data, cell + PAGE)[0]) - 4
         if size < least:
-            self._fail(cell, f"{what} needs {least} bytes; its cell holds {size}")
+            self._fail(cell, f"{what} needs {least} bytes; its cell has only {size}")
         return size
 
     def _unreachable(self, cell: int, what: str, source: int) -> NoReturn:
         if cell >> 3 >= len(self.marks):
-            state = "lies outside the file"
+            state = "is outside the file"
         else:
-            state = "lies within a cell" if cell & 7 else _STATES[(0, 0, 1, 2)[self.marks[cell >> 3]]]
-        self._fail(source, f"{what} is said to be at {cell + PAGE}, which {state}; a cell in use would be right")
+            state = _STATES[0] if cell & 7 else _STATES[(0, 0, 1, 2)[self.marks[cell >> 3]]]
+        self._fail(source, f"the pointer to {what} is {cell + PAGE}, which {state}")
 
     # --- keys ---------------------------------------------------------------------------------------------
 
@@ -184,19 +186,19 @@ class _Reader:
             marks[cell >> 3] = 3
             at = cell + PAGE
             if at > last:
-                self._fail(cell, "a key's cell is too small; one holds 76 bytes and a name")
+                self._fail(cell, "a key record is too small; expected 76 bytes plus the name")
             fields = NK.unpack_from(data, at)
             size, signature, flags, _, above, keys, key_list, values, value_list, sk, _, length, _ = fields
             if signature != b"nk":
-                self._fail(cell, f"a key begins with {signature!r}; 'nk' would be right")
+                self._fail(cell, f"a key has the signature {signature!r}; expected 'nk'")
             if -size < NK.size + length:
                 self._fail(cell, f"a key needs {NK.size + length} bytes with its name; its cell has {-size}")
             name = self._text(at + NK.size, length, flags & KEY_COMP_NAME)
             if "\\" in name and parent != NIL:
-                self._fail(cell, f"a key's name holds a backslash: {name!r}; a backslash stands between two names")
+                self._fail(cell, f"the key name {name!r} contains a backslash")
             names.append(name)
             if self.strict and parent not in (above, NIL):
-                self._fail(cell, f"a key names {above + PAGE} as its parent; {parent + PAGE} would be right")
+                self._fail(cell, f"a key's parent pointer is {above + PAGE}; expected {parent + PAGE}")
             security[sk] += 1
             first = len(places)
             if keys:
@@ -213,7 +215,7 @@ class _Reader:
         try:
             return self.data[at : at + length].decode("utf-16-le", "surrogatepass")
         except UnicodeDecodeError:
-            raise HiveError(at, f"a name in UTF-16 has {length} bytes; an even number would be right") from None
+            raise HiveError(at, f"{_CORRUPT}a UTF-16 name has {length} bytes; expected an even number") from None
 
     def _class(self, fields: tuple[int, ...], cell: int) -> str | None:
         where, length = fields[10], fields[12]
@@ -231,20 +233,20 @@ class _Reader:
             self._leaf(where, room)
         else:
             if room < 4 + 4 * entries:
-                self._fail(where, f"a list of {entries} lists needs {4 + 4 * entries} bytes; its cell holds {room}")
+                self._fail(where, f"a subkey index needs {4 + 4 * entries} bytes; its cell has only {room}")
             for leaf in struct.unpack_from(f"<{entries}I", self.data, where + PAGE + LIST.size):
                 self._leaf(leaf, self._reach(leaf, "a list of subkeys", where, 4))
         found = len(self.places) - before
         if found != count:
-            self._fail(key, f"a key says that it has {count} subkeys; its list has {found}")
+            self._fail(key, f"a key's subkey count is {count}, but its list has {found}")
 
     def _leaf(self, where: int, room: int) -> None:
         _, signature, entries = LIST.unpack_from(self.data, where + PAGE)
         if signature not in (b"lf", b"lh", b"li"):
-            self._fail(where, f"a list of subkeys begins with {signature!r}; 'lf', 'lh' or 'li' would be right")
+            self._fail(where, f"a subkey list has the signature {signature!r}; expected 'lf', 'lh' or 'li'")
         width = 4 if signature == b"li" else 8
         if room < 4 + width * entries:
-            self._fail(where, f"a list of {entries} subkeys needs {4 + width * entries} bytes; its cell holds {room}")
+            self._fail(where, f"a subkey list needs {4 + width * entries} bytes; its cell has only {room}")
         numbers = struct.unpack_from(f"<{entries * width // 4}I", self.data, where + PAGE + LIST.size)
         self.places.extend(numbers if width == 4 else numbers[::2])
         if self.strict:
@@ -266,10 +268,10 @@ class _Reader:
             marks[cell >> 3] = 3
             at = cell + PAGE
             if at > last:
-                self._fail(cell, "a value's cell is too small; one holds 20 bytes and a name")
+                self._fail(cell, "a value record is too small; expected 20 bytes plus the name")
             size, signature, length, held, place, kind, flags = record(data, at)
             if signature != b"vk":
-                self._fail(cell, f"a value begins with {signature!r}; 'vk' would be right")
+                self._fail(cell, f"a value has the signature {signature!r}; expected 'vk'")
             if -size < header + length:
                 self._fail(cell, f"a value needs {header + length} bytes with its name; its cell has {-size}")
             if flags & 1:
@@ -278,7 +280,7 @@ class _Reader:
                 name = self._text(at + header, length, 0) if length else ""
             if held >= INLINE:
                 if held > INLINE + 4:
-                    self._fail(cell, f"{held - INLINE} bytes of data are said to lie in the value itself; 4 can")
+                    self._fail(cell, f"a value has {held - INLINE} bytes of inline data; the limit is 4")
                 content = data[at + 12 : at + 12 + held - INLINE]
             else:
                 content = self._data(place, held, cell) if held else b""
@@ -290,7 +292,7 @@ class _Reader:
                     shared[kind, content] = value
             entries[pair[0]] = (pair[1], value)
         if len(entries) != count:
-            self._fail(key, "two values of a key have names that Windows takes for equal; each has one of its own")
+            self._fail(key, "a key has two values with the same name")
         return NameMap.of_entries(entries)
 
     def _remember(self, name: str) -> tuple[str, str]:
@@ -304,7 +306,7 @@ class _Reader:
         """The data of a value that lie in a cell, or in the cells that a `db` record names."""
         marks = self.marks
         if where & 7 or where >> 3 >= len(marks) or marks[where >> 3] != 1:
-            self._unreachable(where, "data", value)
+            self._unreachable(where, "a value's data", value)
         marks[where >> 3] = 3
         at = where + PAGE
         if -CELL.unpack_from(self.data, at)[0] - 4 >= length:
@@ -314,12 +316,12 @@ class _Reader:
     def _big_data(self, where: int, length: int) -> bytes:
         size, signature, count = LIST.unpack_from(self.data, where + PAGE)
         if self.minor < 4 or length <= SEGMENT or signature != b"db":
-            self._fail(where, f"{length} bytes of data need a cell of as many; this one holds {-size - 4}")
+            self._fail(where, f"a value has {length} bytes of data; its cell has only {-size - 4}")
         if -size < LIST.size + 4:
-            self._fail(where, f"big data needs a cell of {LIST.size + 4} bytes; this one has {-size}")
+            self._fail(where, f"a large-value record needs {LIST.size + 4} bytes; its cell has only {-size}")
         wanted = -(-length // SEGMENT)
         if count != wanted:
-            self._fail(where, f"{length} bytes of data lie in {count} segments; {wanted} would be right")
+            self._fail(where, f"a value of {length} bytes has {count} segments; expected {wanted}")
         (segments,) = struct.unpack_from("<I", self.data, where + PAGE + LIST.size)
         self._reach(segments, f"a list of {count} segments", where, 4 * count)
         parts: list[bytes] = []
@@ -352,7 +354,7 @@ class _Reader:
                 continue
             entries = {upcase(names[each]): (names[each], trees[each]) for each in range(first, first + count)}
             if len(entries) != count or "" in entries:
-                self._fail(self.places[number], "two subkeys of a key have equal names, or one has none")
+                self._fail(self.places[number], "a key has a duplicate or empty subkey name")
             if self.strict:
                 self._check_order(list(entries), first)
             trees[number] = KeyTree.stable(values, NameMap.of_entries(entries), class_name)
@@ -364,31 +366,31 @@ class _Reader:
         for number, name in enumerate(folded, first):
             units = hive.by_units(name)
             if units <= before:
-                self._fail(self.places[number], f"the key {self.names[number]!r} is out of order among its siblings")
+                self._fail(self.places[number], f"the subkey {self.names[number]!r} is out of order")
             before = units
             if len(units) > 2 * hive.KEY_NAME_LIMIT:
-                self._fail(self.places[number], f"a key's name has {len(units) // 2} units; at most 255 are allowed")
+                self._fail(self.places[number], f"a key name has {len(units) // 2} characters; the limit is 255")
             kind, hint = self.hints[number][:2], self.hints[number][2:]
             if kind == b"lh" and hint != hive.name_hash(name):
-                self._fail(self.places[number], f"the hash of the key {self.names[number]!r} is wrong in its list")
+                self._fail(self.places[number], f"the name hash of subkey {self.names[number]!r} is wrong")
             if kind == b"lf" and hint != hive.name_hint(self.names[number]):
-                self._fail(self.places[number], f"the hint of the key {self.names[number]!r} is wrong in its list")
+                self._fail(self.places[number], f"the name hint of subkey {self.names[number]!r} is wrong")
 
     def _check_security(self) -> None:
         """Every key's security cell is one, with room for its descriptor; strict: all are one ring, and counted."""
         for cell, keys in self.security.items():
             if cell == NIL and not self.strict:
                 continue  # libraries leave keys without security; Windows does not
-            room = self._reach(cell, "security", self.root, SK.size - 4)
+            room = self._reach(cell, "a security record", self.root, SK.size - 4)
             _, signature, after, before, counted, length = SK.unpack_from(self.data, cell + PAGE)
             if signature != b"sk":
-                self._fail(cell, f"security begins with {signature!r}; 'sk' would be right")
+                self._fail(cell, f"a security record has the signature {signature!r}; expected 'sk'")
             if length > room - (SK.size - 4):
-                self._fail(cell, f"a security descriptor has {length} bytes; its cell holds {room - SK.size + 4}")
+                self._fail(cell, f"a security descriptor has {length} bytes; its cell has only {room - SK.size + 4}")
             if self.strict and counted != keys:
-                self._fail(cell, f"security is counted {counted} times; {keys} keys have it")
+                self._fail(cell, f"a security record has the reference count {counted}; expected {keys}")
             if self.strict and (after not in self.security or before not in self.security):
-                self._fail(cell, "security is chained to a cell that no key has; all that keys have are one ring")
+                self._fail(cell, "a security record links to a record that no key uses")
         if self.strict:
             self._check_ring()
 
@@ -398,7 +400,7 @@ class _Reader:
         while length == 0 or (cell != start and length < len(self.security)):
             after = SK.unpack_from(self.data, cell + PAGE)[2]
             if SK.unpack_from(self.data, after + PAGE)[3] != cell:
-                self._fail(after, f"security does not name {cell + PAGE} as the one before it, which names it as next")
+                self._fail(after, f"a security record does not link back to its predecessor at {cell + PAGE}")
             cell, length = after, length + 1
         if length != len(self.security):
-            self._fail(start, f"a ring of {length} security cells; all {len(self.security)} that keys have are one")
+            self._fail(start, f"the list of security records has {length} entries; expected {len(self.security)}")

@@ -60,7 +60,7 @@ def write_hive(tree: KeyTree, *, minor: int = 5, written: int = 0) -> bytes:
     ValueError for a tree that a hive cannot hold: a name too long, more than 512 levels, 2 GiB.
     """
     if minor not in _LISTED:
-        raise ValueError(f"hives of version 1.{minor} are not written; 1.5 is, and 1.3 for NT 4.0")
+        raise ValueError(f"cannot write hive version 1.{minor}; use 1.5, or 1.3 for NT 4.0")
     return _Writer(minor, written).hive(tree)
 
 
@@ -77,7 +77,7 @@ def _stored(name: str) -> tuple[bytes, bool, int]:
 def _unicode(name: str) -> bytes:
     data = name.encode("utf-16-le", "surrogatepass")
     if data.decode("utf-16-le", "surrogatepass") != name:
-        raise ValueError(f"a hive cannot hold the name {name!r}: two halves of one character stand apart in it")
+        raise ValueError(f"a hive cannot store the name {name!r}: it contains a split UTF-16 surrogate pair")
     return data
 
 
@@ -140,7 +140,7 @@ class _Writer:
         at = len(self.out)
         whole = -(-(BIN.size + size) // PAGE) * PAGE
         if at + whole > _SIZE_LIMIT:
-            raise ValueError("the tree takes more than 2 GiB, which a hive cannot hold")
+            raise ValueError("the data exceeds the hive size limit of 2 GiB")
         self.out += BIN.pack(b"hbin", at - PAGE, whole, 0 if at > PAGE else self.written)
         self.stop = at + whole
         return at + BIN.size
@@ -166,7 +166,7 @@ class _Writer:
         class_cell = NIL if name is None else self._cell(class_name)
         children = [(name, child) for name, child in tree.keys.items() if not child.volatile]
         if children and depth == hive.DEPTH_LIMIT:
-            raise ValueError(f"a hive cannot hold keys more than {hive.DEPTH_LIMIT} levels deep; the tree has them")
+            raise ValueError(f"a hive cannot store keys that are nested more than {hive.DEPTH_LIMIT} levels deep")
         below, keys, longest_key = self._subkeys(children, own, depth)
         size = (NK.size + length + 7) & -8
         fields = (-size, b"nk", flags, self.written, parent, len(children), keys, len(tree.values), values)
@@ -189,7 +189,7 @@ class _Writer:
         for name, child in children:
             data, latin, units = _stored(name)
             if units > hive.KEY_NAME_LIMIT:
-                raise ValueError(f"a key's name has {units} UTF-16 units; {hive.KEY_NAME_LIMIT} are allowed: {name!r}")
+                raise ValueError(f"the key name {name!r} has {units} characters; the limit is {hive.KEY_NAME_LIMIT}")
             cell = self._node(data)
             flags = hive.KEY_COMP_NAME if latin else 0
             below.append((child, cell, own, flags, len(data), depth + 1))
@@ -208,7 +208,7 @@ class _Writer:
         if len(cells) == 1:
             return cells[0]
         if len(cells) > _COUNT_LIMIT:
-            raise ValueError(f"a key has {len(entries)} subkeys; a hive can hold {room * _COUNT_LIMIT}")
+            raise ValueError(f"a key has {len(entries)} subkeys; the limit is {room * _COUNT_LIMIT}")
         return self._cell(_COUNTED.pack(b"ri", len(cells)) + _numbers(cells))
 
     # --- values -------------------------------------------------------------------------------------------
@@ -222,7 +222,7 @@ class _Writer:
             if units > longest:
                 longest = units
                 if units > hive.VALUE_NAME_LIMIT:
-                    raise ValueError(f"a value's name has {units} UTF-16 units; {hive.VALUE_NAME_LIMIT} are allowed")
+                    raise ValueError(f"a value name has {units} characters; the limit is {hive.VALUE_NAME_LIMIT}")
             data = value.data
             length = len(data)
             if length <= 4:
@@ -240,7 +240,7 @@ class _Writer:
         """Place data in segments, and the record that names them."""
         starts = range(0, len(data), SEGMENT)
         if len(starts) > _COUNT_LIMIT:
-            raise ValueError(f"a value has {len(data)} bytes; a hive can hold {SEGMENT * _COUNT_LIMIT}")
+            raise ValueError(f"a value has {len(data)} bytes; the limit is {SEGMENT * _COUNT_LIMIT}")
         segments = [self._cell(data[start : start + SEGMENT], 4) for start in starts]
         return self._cell(_COUNTED.pack(b"db", len(segments)) + CELL.pack(self._cell(_numbers(segments))))
 

@@ -36,9 +36,9 @@ class KeyPath:
         names = tuple(names)
         for name in names:
             if not name:
-                raise ValueError("a key's name is empty in " + repr("\\".join(names)))
+                raise ValueError("empty key name in " + repr("\\".join(names)))
             if "\\" in name:
-                raise ValueError(f"a key's name holds a backslash: {name!r}")
+                raise ValueError(f"the key name {name!r} contains a backslash")
         self.names = names
         self.folded = tuple(map(upcase, names))
         self._hash = hash(self.folded)
@@ -84,7 +84,7 @@ class KeyPath:
     def below(self, above: KeyPath) -> tuple[str, ...]:
         """The names that lead from `above` to this key. ValueError where it does not lie at or below `above`."""
         if not above.covers(self):
-            raise ValueError(f"{self} does not lie below {above}")
+            raise ValueError(f"{self} is not a subkey of {above}")
         return self.names[len(above.names) :]
 
     def __len__(self) -> int:

@@ -166,11 +166,11 @@ def _text(data: bytes, source: str, code_page: int) -> texts.Text:
         big = found.encoding == "utf-16-be"
         how = "UTF-16BE, which regedit does not read" if big else "UTF-16LE without a byte order mark"
         wanted = "save it as UTF-16LE with a byte order mark, as regedit does, or as UTF-8"
-        raise RegTextError(1, 1, f"the file is in {how}; {wanted}", source)
+        raise RegTextError(1, 1, f"the file is encoded as {how}; {wanted}", source)
     return found
 
 
-_SINGLE = 'a single backslash stands in the text; it is doubled there: \\\\, and a quote is \\"'
+_SINGLE = 'unescaped backslash in a string; write \\\\ for a backslash and \\" for a quote'
 
 
 class _Reader:
@@ -188,7 +188,7 @@ class _Reader:
         self.line = ""
         self.version = 5
         self.key: KeyPath | None = None
-        self.why = "a value stands before the first [key]; name the key it belongs to above it"  # there is no key
+        self.why = "the value comes before any [key] line; add its key above it"  # there is no key
         self.single: int | None = None  # where the first backslash of the value stands that is not doubled
         self.remarks: list[Remark] = []
         self.elsewhere: dict[str, list[int]] = {}  # the keys of other roots: the lines that name them
@@ -197,8 +197,8 @@ class _Reader:
         self.version = self._header()
         entries = tuple(self._entries())
         for root, lines in self.elsewhere.items():
-            keys = "a key" if len(lines) == 1 else f"{len(lines)} keys"
-            self.remarks.append(Remark(lines[0], 1, f"{keys} of {root} left out: no cluster takes them along"))
+            keys = "1 key" if len(lines) == 1 else f"{len(lines)} keys"
+            self.remarks.append(Remark(lines[0], 1, f"ignored {keys} under {root}; checkpoints cover only HKLM"))
         if self.text.assumed and not self.text.text.isascii():
             self.remarks.append(self._letters())
         return RegFile(self.version, entries, tuple(sorted(self.remarks, key=lambda each: (each.line, each.column))))
@@ -209,7 +209,7 @@ class _Reader:
         at = next(at for at, char in enumerate(line) if not char.isascii())
         word = re.match(r"\w*", line[at:])
         shown = _short(line[at:] if word is None else re.split(r"\W", line[:at])[-1] + word[0])
-        return Remark(number, at + 1, f"is in ANSI, and read in code page {self.code_page}: {shown}")
+        return Remark(number, at + 1, f"the file is ANSI; assumed code page {self.code_page}, which gives {shown}")
 
     def _fail(self, at: int, message: str) -> NoReturn:
         before = _LINE_END.split(self.line[:at])
@@ -229,7 +229,7 @@ class _Reader:
         version = next((version for version, header in HEADERS.items() if header == first.rstrip(" \t")), None)
         if not self.strict and first.startswith("REGEDIT") and first != HEADERS[4]:
             head = _short(self.line)
-            self._fail(0, f"reg.exe imports nothing of a file that begins with {head}; the line has to be {HEADERS[4]}")
+            self._fail(0, f"reg.exe imports nothing if the header is {head}; it must be exactly {HEADERS[4]}")
         if version is None:
             self._fail(0, f"the file does not begin with '{HEADERS[5]}' or '{HEADERS[4]}'")
         return version
@@ -241,7 +241,7 @@ class _Reader:
             except RegTextError as error:
                 if self.strict:
                     raise
-                self.remarks.append(Remark(error.line, error.column, f"passed over: {error.message}"))
+                self.remarks.append(Remark(error.line, error.column, f"line skipped: {error.message}"))
                 continue
             if entry is not None:
                 yield entry
@@ -257,7 +257,7 @@ class _Reader:
         if not self.strict and self.line.strip(_AROUND_HEADERS) in HEADERS.values():
             return None  # exports that were joined, as `copy /b` does
         if self.strict or _MEANS_SOMETHING.match(self.line, start):
-            self._fail(start, f'{_short(self.line[start:])} begins neither [key], "name", @ nor ; comment')
+            self._fail(start, f'expected [key], "name"=data, @=data or a comment, found {_short(self.line[start:])}')
         return None
 
     def _section(self, start: int) -> RegEntry | None:
@@ -266,7 +266,7 @@ class _Reader:
         deleting = self.line.startswith("-", start + 1)
         at = start + 1 + deleting
         if not self.strict and self.line[at : at + 1] in (" ", "\t"):
-            self._fail(at, f"a blank stands before the key's name{self._goes_above()}")
+            self._fail(at, f"unexpected space before the key name{self._goes_above()}")
         self.key, self.why = None, ""
         key = self._key(at, end)
         if key is None:
@@ -275,13 +275,13 @@ class _Reader:
             self.key = key
             return RegCreate(key, self.number, start + 1)
         if not key.names:
-            self._fail(at, f"{_ROOT} itself cannot be deleted; a key below it can")
-        self.why = "a value stands below a deleted key; name the key again, in brackets without -"
+            self._fail(at, f"{_ROOT} cannot be deleted; specify a subkey")
+        self.why = "the value follows a deleted key; add a [key] line without '-' above it"
         return RegDeleteKey(key, self.number, start + 1)
 
     def _goes_above(self) -> str:
         """What becomes of the values below a line that names no key."""
-        return "" if self.strict or self.key is None else f"; the values below it go to {self.key.hklm}"
+        return "" if self.strict or self.key is None else f"; the values that follow are written to {self.key.hklm}"
 
     def _closing_bracket(self, start: int) -> int:
         """The first ] with only a comment after it: a key's name may hold brackets."""
@@ -293,8 +293,8 @@ class _Reader:
             if last >= 0 and not self.strict:
                 return last
             if last >= 0:
-                self._fail(self._blanks(last + 1), "text follows the key's ]; a comment begins with ;")
-            self._fail(len(self.line), f"the key's name is not closed; ] is missing{self._goes_above()}")
+                self._fail(self._blanks(last + 1), "unexpected text after ']'; start a comment with ';'")
+            self._fail(len(self.line), f"missing ']' after the key name{self._goes_above()}")
         return end
 
     def _key(self, start: int, end: int) -> KeyPath | None:
@@ -304,11 +304,11 @@ class _Reader:
         if root.upper() != _ROOT:
             full = _SHORT_ROOTS.get(root.upper(), root)
             if root.upper() in _SHORT_ROOTS:
-                self._fail(start, f"the root '{root}' is abbreviated; in a .reg file it is {full}")
+                self._fail(start, f".reg files do not accept the abbreviation '{root}'; write {full}")
             if full.upper() not in _SHORT_ROOTS.values():
-                self._fail(start, f"the root {_short(root)} is unknown; a key begins with {_ROOT}\\")
+                self._fail(start, f"unknown root key {_short(root)}; start the key with {_ROOT}\\")
             if self.strict:
-                self._fail(start, f"the root '{root}' is not modelled; only {_ROOT} is")
+                self._fail(start, f"root key '{root}' is not supported; only {_ROOT} is simulated")
             if full.upper() != _SHORT_ROOTS["HKCR"]:
                 self.elsewhere.setdefault(full.upper(), []).append(self.number)
                 return None
@@ -316,7 +316,7 @@ class _Reader:
         at = start + len(root) + 1
         for name in names:
             if not name:
-                self._fail(at, "a key's name is empty; one backslash stands between two names and none at the end")
+                self._fail(at, "empty key name; remove the doubled or trailing backslash")
             at += len(name) + 1
         return KeyPath(names)
 
@@ -330,15 +330,15 @@ class _Reader:
         name, at = ("", start + 1) if self.line[start] == "@" else self._quoted(start)
         at = self._blanks(at)
         if not self.line.startswith("=", at):
-            self._fail(at, "= is missing after the value's name")
+            self._fail(at, "missing '=' after the value name")
         at = self._blanks(at + 1)
         if self.line.startswith("-", at):
             self._end(at + 1)
             return RegDeleteValue(self.key, name, line, start + 1)
         found = RegSet(self.key, name, self._data(at), line, start + 1)
         if self.single is not None:
-            read = f"is read as {name or '(default)'} = {found.value.show()}"
-            self.remarks.append(Remark(line, self.single + 1, f"{_SINGLE}; the line {read}"))
+            read = f"{name or '(default)'} = {found.value.show()}"
+            self.remarks.append(Remark(line, self.single + 1, f"{_SINGLE} (the line is read as {read})"))
         return found
 
     def _data(self, at: int) -> Value:
@@ -351,7 +351,7 @@ class _Reader:
             return self._dword(at + 6)
         header = _HEX.match(self.line, at)
         if header is None:
-            self._fail(at, f'{_short(self.line[at:])} is no data; "text", dword:, hex: or - (to delete) would be')
+            self._fail(at, f'invalid data {_short(self.line[at:])}; expected "text", dword:, hex: or - (to delete)')
         number = Type.BINARY.value if header[1] is None else int(header[1], 16)
         data = self._bytes(header.end())
         if self.version == 4 and number in _ANSI_TYPES:
@@ -361,9 +361,9 @@ class _Reader:
     def _dword(self, at: int) -> Value:
         digits = _DWORD.match(self.line, at)
         if digits is None:
-            self._fail(self._blanks(at), "dword: is not followed by hex digits, such as dword:00001f90")
+            self._fail(self._blanks(at), "expected hex digits after 'dword:', as in dword:00001f90")
         if len(digits[1]) > 8:
-            self._fail(digits.start(1), f"dword:{digits[1]} does not fit 32 bits; at most 8 hex digits do")
+            self._fail(digits.start(1), f"dword:{digits[1]} is longer than 32 bits; use at most 8 hex digits")
         self._end(digits.end())
         return Value.dword(int(digits[1], 16))
 
@@ -393,7 +393,7 @@ class _Reader:
             if self.line.startswith('"', at):
                 return "".join(parts), at + 1
             if at == len(self.line):
-                self._fail(start, 'the text is not closed on its line; " is missing')
+                self._fail(start, "the string is not closed; add the closing quote")
             escaped = self.line[at + 1 : at + 2]
             if escaped not in ("\\", '"'):
                 if self.strict or escaped in ("", "\r", "\n"):
@@ -425,13 +425,13 @@ class _Reader:
             if self._is_rest(at):
                 return bytes(data)
             if not self.line.startswith(",", at):
-                self._fail(at, "a comma is missing between two bytes in hex")
+                self._fail(at, "missing comma between two hex bytes")
             at += 1
 
     def _no_byte(self, at: int) -> str:
         if self._is_rest(at):
-            return "the data ends with a comma; a backslash behind it continues the data on the next line"
-        return f"{_short(self.line[at:])} is no byte in hex; two digits from 0 to f would be"
+            return "the data ends with a comma; remove it, or add a backslash to continue on the next line"
+        return f"invalid byte {_short(self.line[at:])}; expected two hex digits"
 
     def _continued(self, at: int) -> int:
         """Go to the next line; where its text begins."""
@@ -440,7 +440,7 @@ class _Reader:
         while taken and not self.strict and self._is_rest(0):
             taken = self._next_line()
         if not taken:
-            self._fail(at, "the file ends although the backslash continues the data on the next line")
+            self._fail(at, "unexpected end of file after a line continuation (backslash)")
         return self._blanks(0)
 
     def _blanks(self, at: int) -> int:
@@ -455,7 +455,7 @@ class _Reader:
     def _end(self, at: int) -> None:
         if not self._is_rest(at):
             at = self._blanks(at)
-            self._fail(at, f"{_short(self.line[at:])} follows the data; a comment begins with ;")
+            self._fail(at, f"unexpected {_short(self.line[at:])} after the data; start a comment with ';'")
 
 
 def _short(text: str) -> str:
@@ -559,13 +559,13 @@ def _key_text(key: KeyPath) -> str:
     text = "\\".join((_ROOT, *key.names))
     ended = _LINE_END.search(text) or re.search(r"\][ \t]*;", text)
     if ended is not None:
-        raise ValueError(f"a .reg file cannot hold the key {text!r}: its name would end at {ended[0]!r}")
+        raise ValueError(f"a .reg file cannot store the key {text!r}: its name contains {ended[0]!r}")
     return text
 
 
 def _name_text(entry: RegSet | RegDeleteValue) -> str:
     if _LINE_END.search(entry.name):
-        raise ValueError(f"a .reg file cannot hold the value {entry.name!r} of {entry.key.hklm}: its line would end")
+        raise ValueError(f"a .reg file cannot store the line break in value name {entry.name!r} of {entry.key.hklm}")
     return _in_quotes(entry.name) if entry.name else "@"
 
 
@@ -592,9 +592,9 @@ def _ansi_data(entry: RegSet) -> bytes:
     try:
         return codecs.charmap_encode(entry.value.data.decode("utf-16-le"), "strict", _TO_ANSI)[0]
     except UnicodeError as error:
-        broken = repr(error.object[error.start]) if isinstance(error, UnicodeEncodeError) else "data that is no text"
+        broken = repr(error.object[error.start]) if isinstance(error, UnicodeEncodeError) else "the invalid text"
         what = f"the value {entry.name!r} of {entry.key.hklm}"
-        raise ValueError(f"a REGEDIT4 file cannot hold {broken} in {what}; version 5 can") from None
+        raise ValueError(f"a REGEDIT4 file cannot store {broken} in {what}; use the version 5 format") from None
 
 
 def _wrapped(head: str, data: bytes) -> list[str]:
@@ -615,4 +615,4 @@ def _encoded(text: str, version: int) -> bytes:
         return codecs.charmap_encode(text, "strict", _TO_ANSI)[0]
     except UnicodeEncodeError as error:
         broken = text[error.start]
-        raise ValueError(f"a REGEDIT4 file cannot hold {broken!r} (U+{ord(broken):04X}); version 5 can") from None
+        raise ValueError(f"a REGEDIT4 file cannot store {broken!r} (U+{ord(broken):04X}); use version 5") from None

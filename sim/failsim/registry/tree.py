@@ -488,7 +488,7 @@ _Row = tuple[int, str, tuple[tuple[str, Value], ...], str | None, bool]
 def _path(path: KeyPath | Iterable[str]) -> KeyPath:
     if isinstance(path, KeyPath):
         return path
-    assert not isinstance(path, str), f"{path!r} is a text; KeyPath.parse makes a path of it"
+    assert not isinstance(path, str), f"expected a KeyPath, found the string {path!r}; use KeyPath.parse"
     return KeyPath(path)
 
 

@@ -62,7 +62,7 @@ def type_number(name: str) -> int:
     if unknown is not None:
         return int(unknown[1], 16)
     if upper not in _NUMBERS:
-        raise ValueError(f"{name!r} is no type of the registry; REG_SZ, REG_DWORD or REG_BINARY would be")
+        raise ValueError(f"unknown registry type {name!r}; use a type such as REG_SZ, REG_DWORD or REG_BINARY")
     return _NUMBERS[upper]
 
 
@@ -102,7 +102,7 @@ class Value(msgspec.Struct, frozen=True, gc=False):  # holds nothing that could 
         """REG_MULTI_SZ. ValueError for a text that is empty (fact 94) or holds a null."""
         for text in texts:
             if not text or "\0" in text:
-                raise ValueError(f"REG_MULTI_SZ cannot contain the text {text!r}: the list would end there")
+                raise ValueError(f"REG_MULTI_SZ cannot contain {text!r}: an empty string or a null ends the list")
         return Value(Type.MULTI_SZ.value, _listed(texts))
 
     @staticmethod
@@ -149,7 +149,7 @@ class Value(msgspec.Struct, frozen=True, gc=False):  # holds nothing that could 
         """
         match given:
             case bool():
-                raise ValueError(f"{given!r} is no registry data; a number, a text or a list of texts would be")
+                raise ValueError(f"invalid registry data {given!r}; expected a number, a string or a list of strings")
             case int():
                 return Value.dword(given)
             case str():
@@ -158,7 +158,7 @@ class Value(msgspec.Struct, frozen=True, gc=False):  # holds nothing that could 
                 return Value.multi_sz(_only_texts(given))
             case dict():
                 return _typed(given)
-        raise ValueError(f"{given!r} is no registry data; a number, a text, a list of texts or {{type, data}} would be")
+        raise ValueError(f"invalid registry data {given!r}; expected a number, a string, a list or {{type, data}}")
 
     def show(self, longest: int = SHOWN) -> str:
         """For people: `80`, `"text"`, `["a", "b"]`, `hex:01,02,ff`; over `longest` characters it ends in `…`."""
@@ -178,7 +178,7 @@ def _integer(kind: Type, number: int) -> Value:
     layout = _LAYOUTS[kind]
     limit = (1 << 8 * struct.calcsize(layout)) - 1
     if not 0 <= number <= limit:
-        raise ValueError(f"{number} does not fit {type_name(kind)}; 0 to {limit} would")
+        raise ValueError(f"{number} is out of range for {type_name(kind)}; use 0 to {limit}")
     return Value(kind.value, struct.pack(layout, number))
 
 
@@ -213,14 +213,14 @@ def _text_list(data: bytes) -> list[str] | None:
 def _only_texts(given: Sequence[object]) -> list[str]:
     texts = [text for text in given if isinstance(text, str)]
     if len(texts) != len(given):
-        raise ValueError(f"{given!r} is no REG_MULTI_SZ; a list of texts only would be")
+        raise ValueError(f"invalid REG_MULTI_SZ data {given!r}; expected a list of strings")
     return texts
 
 
 def _typed(given: dict[object, object]) -> Value:
     name = given.get("type")
     if set(given) not in ({"type", "data"}, {"type", "hex"}) or not isinstance(name, str):
-        raise ValueError("data as a map has type and data, such as {type: REG_BINARY, data: '01 02 ff'}")
+        raise ValueError("expected 'type' with 'data' or 'hex', such as {type: REG_BINARY, data: '01 02 ff'}")
     kind = type_number(name)
     if "hex" in given:
         return Value(kind, _bytes(given["hex"], kind))
@@ -237,13 +237,13 @@ def _typed(given: dict[object, object]) -> Value:
             return _integer_of_bytes(kind, text)
         case str(text):
             return Value(kind, _bytes(text, kind))
-    raise ValueError(f"{given['data']!r} is no data for {name}; {_natural(kind)} would be")
+    raise ValueError(f"invalid {name} data {given['data']!r}; expected {_natural(kind)}")
 
 
 def _integer_of_bytes(kind: int, text: str) -> Value:
     value = Value(kind, _bytes(text, kind))
     if value.plain() is None:  # "10" was surely meant as a number, and one byte is none
-        raise ValueError(f"{text!r} is no data for {type_name(kind)}; {_natural(kind)} would be")
+        raise ValueError(f"invalid {type_name(kind)} data {text!r}; expected {_natural(kind)}")
     return value
 
 
@@ -251,8 +251,8 @@ def _natural(kind: int) -> str:
     if kind in _LAYOUTS:
         return "a number"
     if kind in _TEXTS:
-        return "a text"
-    return "a list of texts" if kind == Type.MULTI_SZ else "bytes in hex, such as '01 02 ff',"
+        return "a string"
+    return "a list of strings" if kind == Type.MULTI_SZ else "hex bytes, such as '01 02 ff'"
 
 
 def _bytes(text: object, kind: int) -> bytes:
@@ -261,4 +261,4 @@ def _bytes(text: object, kind: int) -> bytes:
             return bytes.fromhex(text.replace(",", " "))
         except ValueError:
             pass
-    raise ValueError(f"{text!r} is no data for {type_name(kind)}; bytes in hex, such as '01 02 ff', would be")
+    raise ValueError(f"invalid {type_name(kind)} data {text!r}; expected hex bytes, such as '01 02 ff'")

@@ -41,7 +41,7 @@ ALL = tuple(form for form in Form if form is not Form.QUESTION)
 """What is made where nobody asks for less."""
 
 
-MISSING = "a figure needs matplotlib, which is not installed; python -m pip install matplotlib"
+MISSING = "figures need matplotlib; install it with 'python -m pip install matplotlib'"
 
 
 def can_draw() -> bool:

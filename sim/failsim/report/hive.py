@@ -47,11 +47,11 @@ def _print(lines: Iterable[Line], out: Console) -> None:
 
 def _headline(file: RegistryFile) -> str:
     keys = sum(1 for _ in file.tree.walk())
-    what = f".reg file of {file.key.hklm}" if file.key is not None else "hive"
+    what = f".reg file for {file.key.hklm}" if file.key is not None else "hive"
     if file.header is not None:
-        what = f"hive of version 1.{file.header.minor}, {_time(file.header.written)}"
+        what = f"hive version 1.{file.header.minor}, {_time(file.header.written)}"
     held = f"{_counted(keys, 'key')}, {_counted(file.tree.count_values(), 'value')}"
-    gone = f"; it also deletes {_counted(file.deletions, 'thing')}, which is not shown" if file.deletions else ""
+    gone = f" ({_counted(file.deletions, 'deletion')} not shown)" if file.deletions else ""
     return f"{file.source}: {what}, {held}{gone}"
 
 
@@ -64,8 +64,8 @@ def _time(written: int) -> str:
     try:
         moment = datetime(1601, 1, 1, tzinfo=UTC) + timedelta(microseconds=written // 10)
     except OverflowError:
-        return "written at no possible time"
-    return f"written {moment:%Y-%m-%d %H:%M:%S} UTC" if written else "without a time"
+        return "invalid timestamp"
+    return f"written {moment:%Y-%m-%d %H:%M:%S} UTC" if written else "no timestamp"
 
 
 def _contents(file: RegistryFile) -> Iterator[Line]:
@@ -83,7 +83,7 @@ def _class(name: str | None) -> str:
 
 def _data(value: Value) -> str:
     ended = with_end(value)
-    without = "" if ended is value else " without its null"
+    without = "" if ended is value else " (not null-terminated)"
     return f"{type_name(value.type)} {ended.show()}{without}"
 
 
@@ -102,5 +102,5 @@ def _change(change: Change) -> Iterator[Line]:
         case Value() as before, Value() as after:
             shown, other = _data(before), _data(after)
             if shown == other:  # they differ beyond what is shown
-                shown, other = f"{shown} ({len(before.data)} bytes)", f"{other} ({len(after.data)} bytes, not the same)"
+                shown, other = f"{shown} ({len(before.data)} bytes)", f"{other} ({len(after.data)} bytes, different)"
             yield f"! {where} = {other}, was {shown}", "yellow", 0

@@ -114,9 +114,9 @@ SCENARIO_FILE = Kind("a scenario is a YAML file", SCENARIO_SUFFIXES)
 def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
     """The bytes of a file that people write, a pipe included. Raises ScenarioError for one that is none."""
     if not file:
-        raise ScenarioError("''", 1, 1, f"is no name; {kind.words}")
+        raise ScenarioError("''", 1, 1, f"the file name is empty; {kind.words}")
     if any("\ud800" <= char <= "\udfff" for char in file):  # bytes that Python could not read as text (PEP 383)
-        raise ScenarioError(file, 1, 1, "has a name that is no text here, and histories name their file; rename it")
+        raise ScenarioError(file, 1, 1, "the file name is not valid Unicode; rename the file")
     if path.is_dir():
         raise ScenarioError(file, 1, 1, f"expected a file, found a folder; {kind.words}")
     protect(path)
@@ -127,47 +127,47 @@ def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
         raise ScenarioError(file, 1, 1, f"file not found{_there(path, kind.suffixes)}") from None
     except (OSError, ValueError) as error:  # ValueError: no name of a file (it has a NUL)
         reason = getattr(error, "strerror", None) or error
-        raise ScenarioError(file, 1, 1, f"cannot be read ({reason}); name another") from None
+        raise ScenarioError(file, 1, 1, f"cannot read the file ({reason}); check the path and permissions") from None
     if len(data) > SIZE_LIMIT:
-        raise ScenarioError(file, 1, 1, f"is larger than {SIZE_LIMIT >> 20} MiB; {kind.words} that people write")
+        raise ScenarioError(file, 1, 1, f"the file is larger than {SIZE_LIMIT >> 20} MiB; {kind.words}")
     return data
 
 
 def _there(path: Path, suffixes: tuple[str, ...]) -> str:
     """What may have been meant by a file that is not there."""
     if set("*?[") & set(path.name):
-        return "; no name fits the pattern, so nothing stands for it"
+        return "; no file matches the pattern"
     try:
         names = {each.stem: each.name for each in sorted(path.parent.iterdir()) if each.suffix in suffixes}
     except OSError:
-        return "; there is no such folder"
+        return "; the folder does not exist"
     close = difflib.get_close_matches(path.stem, names, n=1)
-    return f"; did you mean '{names[close[0]]}'?" if close else "; name one that is there"
+    return f"; did you mean '{names[close[0]]}'?" if close else "; check the path"
 
 
 def compose(data: bytes, file: str) -> Item:
     """The document's one value, with places. Raises ScenarioError."""
     if data.startswith((b"\xff\xfe", b"\xfe\xff")) or b"\0" in data[:2]:
         raise ScenarioError(
-            file, 1, 1, "is UTF-16, as Notepad's 'Unicode' and '>' of Windows PowerShell write it; save it as UTF-8"
+            file, 1, 1, "the file is UTF-16 (the default for '>' in Windows PowerShell); save it as UTF-8"
         )
     text = utf8(data, file)
     if not text.strip():
-        raise ScenarioError(file, 1, 1, "is empty; a scenario begins with 'scenario:' and 'cluster:'")
+        raise ScenarioError(file, 1, 1, "the file is empty; it needs at least a 'cluster:' section")
     loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
     try:
         _refuse(text, file, loader)
         node = yaml.compose(text, Loader=loader)
     except yaml.MarkedYAMLError as error:
         line, column, said = mistake(error, text)
-        raise ScenarioError(file, line, column, f"is not YAML: {said}") from None
+        raise ScenarioError(file, line, column, f"invalid YAML: {said}") from None
     except yaml.YAMLError as error:
         offset = getattr(error, "position", 0)
         line = text.count("\n", 0, offset) + 1
         column = offset - (text.rfind("\n", 0, offset) + 1) + 1
-        raise ScenarioError(file, line, column, f"is not YAML: {_character(text[offset : offset + 1])}") from None
+        raise ScenarioError(file, line, column, f"invalid YAML: {_character(text[offset : offset + 1])}") from None
     if node is None:
-        raise ScenarioError(file, 1, 1, "is empty; a scenario begins with 'scenario:' and 'cluster:'")
+        raise ScenarioError(file, 1, 1, "the file is empty; it needs at least a 'cluster:' section")
     return _item(node, file)
 
 
@@ -177,11 +177,11 @@ def utf8(data: bytes, file: str) -> str:
         return data.decode("utf-8-sig")
     except UnicodeDecodeError as error:
         before = re.split(rb"\r\n|\r|\n", data[: error.start])
-        raise ScenarioError(file, len(before), len(before[-1]) + 1, "is not UTF-8 text; save it as UTF-8") from None
+        raise ScenarioError(file, len(before), len(before[-1]) + 1, "the file is not UTF-8; save it as UTF-8") from None
 
 
 def _character(char: str) -> str:
-    return f"a character that text cannot have (U+{ord(char):04X}); take it out" if char else "it ends too early"
+    return f"character U+{ord(char):04X} is not allowed; remove it" if char else "unexpected end of file"
 
 
 def _refuse(text: str, file: str, loader: Any) -> None:
@@ -194,21 +194,21 @@ def _refuse(text: str, file: str, loader: Any) -> None:
         if isinstance(event, yaml.DocumentStartEvent):
             documents += 1
             if documents > 1:
-                raise ScenarioError(file, line, column, "a second document; a file holds one scenario")
+                raise ScenarioError(file, line, column, "found a second YAML document; use one file per scenario")
         elif isinstance(event, yaml.AliasEvent):
             raise ScenarioError(
-                file, line, column, f"alias '*{event.anchor}'; write the value out, there are no aliases"
+                file, line, column, f"YAML alias '*{event.anchor}' is not supported; write out the value"
             )
         elif isinstance(event, yaml.NodeEvent):
             if event.anchor is not None:
-                raise ScenarioError(file, line, column, f"anchor '&{event.anchor}'; there are no anchors and aliases")
+                raise ScenarioError(file, line, column, f"YAML anchor '&{event.anchor}' is not supported; remove it")
             tag = getattr(event, "tag", None)
             if tag not in (None, "!"):
-                raise ScenarioError(file, line, column, f"tag '{tag}'; write the plain value, there are no tags")
+                raise ScenarioError(file, line, column, f"YAML tag '{tag}' is not supported; remove it")
         if isinstance(event, yaml.CollectionStartEvent):
             depth += 1
             if depth > DEPTH_LIMIT:
-                raise ScenarioError(file, line, column, f"nested deeper than {DEPTH_LIMIT} levels; no scenario is")
+                raise ScenarioError(file, line, column, f"nested deeper than {DEPTH_LIMIT} levels; check the brackets")
         elif isinstance(event, yaml.CollectionEndEvent):
             depth -= 1
 
@@ -231,11 +231,9 @@ def _item(node: yaml.Node, file: str) -> Item:
         if isinstance(key_node, yaml.ScalarNode):
             key.value = key_node.value  # a key is text, whatever it looks like: on, 1, null
         if not isinstance(key.value, str):
-            raise ScenarioError(file, key.line, key.column, "a key is a list or a map; a key is text")
+            raise ScenarioError(file, key.line, key.column, "a key cannot be a list or a mapping; put it in quotes")
         if key.value in entries:
-            raise ScenarioError(
-                file, key.line, key.column, f"key {quoted(key.value)} stands here twice; once is enough"
-            )
+            raise ScenarioError(file, key.line, key.column, f"duplicate key {quoted(key.value)}; remove one of them")
         entries[key.value] = _item(value_node, file)
         item.keys[key.value] = key
     return item
@@ -283,4 +281,4 @@ def nearest(word: str, known: Iterable[str]) -> str:
     if close:
         return f"; did you mean '{folded[close[0]]}'?"
     listed = ", ".join(f"'{name}'" for name in names[:12]) + (" ..." if len(names) > 12 else "")
-    return f"; known: {listed}" if names else "; there is none here"
+    return f"; expected {'one of: ' if len(names) > 1 else ''}{listed}" if names else "; none are defined"

@@ -32,11 +32,11 @@ TIME: Schema = {"type": "string", "pattern": PATTERN, "description": "a time suc
 AFTER: Schema = {
     "type": "string",
     "pattern": r"^\+?(\d+(\.\d+)?(d|h|min|s|ms|us))+$",
-    "description": "a time such as 10s, or +5s for so long after the step before",
+    "description": "a time such as 10s, or +5s for 5 seconds after the previous step",
 }
 
 
-SHARE: Schema = {"type": "string", "pattern": r"^[1-9]\d?%$", "description": "a share from 1% to 99%"}
+SHARE: Schema = {"type": "string", "pattern": r"^[1-9]\d?%$", "description": "a percentage from 1% to 99%"}
 CLOCK: Schema = {"type": "string", "pattern": r"^([01]?\d|2[0-3]):[0-5]\d$"}
 
 
@@ -61,12 +61,12 @@ def _words(words: Any, what: str = "") -> Schema:
     return {"type": "string", "enum": [str(word) for word in words], **({"description": what} if what else {})}
 
 
-BETWEEN = _object({"between": _list(TIME, minItems=2, maxItems=2)}, required=("between",), what="a window of times")
+BETWEEN = _object({"between": _list(TIME, minItems=2, maxItems=2)}, required=("between",), what="a time range")
 SPAN: Schema = {"anyOf": [TIME, BETWEEN]}
 WHEN = _object(
     {"between": _list(AFTER, minItems=2, maxItems=2)},
     required=("between",),
-    what="some time in a window; [+5s, +10min]: so long after the step before",
+    what="any time in a range; [+5s, +10min] is relative to the previous step",
 )
 VALUE: Schema = {
     "anyOf": [
@@ -80,93 +80,95 @@ VALUE: Schema = {
                 "hex": TEXT,
             },
             required=("type",),
-            what="data of any type: {type: REG_BINARY, data: 01 02 ff}",
+            what="a value of any registry type, such as {type: REG_BINARY, data: 01 02 ff}",
         ),
     ]
 }
-OR_ABSENT: Schema = {"anyOf": [*VALUE["anyOf"], {"type": "null", "description": "absent"}]}
+OR_ABSENT: Schema = {"anyOf": [*VALUE["anyOf"], {"type": "null", "description": "the value does not exist"}]}
 KEY: Schema = {
     "type": "object",
     "properties": {"volatile": {"anyOf": [{"type": "boolean"}, *VALUE["anyOf"]]}},
     "additionalProperties": VALUE,
 }
 _FILES = (
-    "keys with their values, or 'file': a .reg file beside the scenario, several, or hives with their keys: "
-    "{file: {app.hiv: 'HKLM\\SOFTWARE\\Contoso'}}"
+    "registry keys with their values. 'file' loads one or more .reg files from the scenario's folder; a hive also "
+    "needs its key: {file: {app.hiv: 'HKLM\\SOFTWARE\\Contoso'}}"
 )
 _FILE: Schema = {"anyOf": [KEY, {"type": "string"}]}
 REGISTRY = _map({"anyOf": [KEY, {"type": "string"}, {"type": "null"}, _list(_FILE, minItems=1)]}, _FILES)
 ALLOWED: Schema = {
     "anyOf": [
-        {"type": "integer", "description": "this number"},
-        {"type": "string", "description": "this text"},
-        {"type": "null", "description": "absent"},
-        _list({"anyOf": [{"type": "integer"}, {"type": "string"}, {"type": "null"}]}, minItems=1, description="one of"),
+        {"type": "integer", "description": "exactly this number"},
+        {"type": "string", "description": "exactly this string"},
+        {"type": "null", "description": "the value does not exist"},
+        _list({"anyOf": [{"type": "integer"}, TEXT, {"type": "null"}]}, minItems=1, description="any of these"),
         _object(
             {"between": _list({"type": "integer"}, minItems=2, maxItems=2)},
             required=("between",),
-            what="a number between these two, both included",
+            what="a number in this range, inclusive",
         ),
     ]
 }
 RESOURCE = _object(
     {
-        "type": _words(ResourceType, "its resource type; Generic Service stands for one that is not listed"),
+        "type": _words(ResourceType, "the resource type; use Generic Service, the default, for any other type"),
         "state": _words(
             (State.ONLINE, State.OFFLINE, State.FAILED),
-            "when time starts, Online by default; Offline: until somebody brings it online, wherever its group goes; "
-            "Failed: until it or its group is brought online, or the group moves",
+            "the initial state (default: Online). An Offline resource stays offline, even if its group moves, until "
+            "it is brought online. A Failed resource stays failed until it or its group is brought online, or the "
+            "group moves",
         ),
-        "checkpoints": _list(WORD, description="keys relative to HKEY_LOCAL_MACHINE"),
-        "depends_on": _list(WORD, description="resources of the same group"),
-        "properties": _map(VALUE, "common and private properties by their documented names"),
-        "parameters": _map(VALUE, "private properties of any name, as Get-ClusterParameter lists them"),
-        "possible_owners": _list(WORD, minItems=1, description="the nodes that may host it; every node where left out"),
+        "checkpoints": _list(WORD, description="the checkpointed registry keys, relative to HKEY_LOCAL_MACHINE"),
+        "depends_on": _list(WORD, description="the resources in the same group that this resource depends on"),
+        "properties": _map(VALUE, "common and private properties, by their documented names"),
+        "parameters": _map(VALUE, "private properties with any name, as Get-ClusterParameter lists them"),
+        "possible_owners": _list(WORD, minItems=1, description="the nodes that can own the resource (default: all)"),
         "needs": _map(
             _map(ALLOWED),
-            "keys below HKLM with the values that the resource's process needs to live: {Port: {between: [1, 65535]}, "
-            "Mode: [fast, safe], Debug: null}; it dies of one that does not fit when it starts",
+            "registry values that the resource's process requires, by HKLM key: {Port: {between: [1, 65535]}, "
+            "Mode: [fast, safe], Debug: null}. The process fails if it reads any other value",
         ),
         "reads": _words(
-            Reads, "when its process reads what it needs: at its start alone (default), or at each change as well"
+            Reads, "when the process reads the values in 'needs': only at startup (default), or also on every change"
         ),
     }
 )
 GROUP = _object(
     {
-        "owner": {**WORD, "description": "the node that owns it when time starts; by default the first preferred one"},
-        "preferred_owners": _list(WORD),
-        "resources": _map({"anyOf": [RESOURCE, {"type": "null"}]}),
-        "properties": _map(VALUE, "common properties of the group by their documented names"),
+        "owner": {**WORD, "description": "the initial owner node (default: the first preferred owner or first node)"},
+        "preferred_owners": _list(WORD, description="the preferred owner nodes, in order"),
+        "resources": _map({"anyOf": [RESOURCE, {"type": "null"}]}, "the group's resources, by name"),
+        "properties": _map(VALUE, "the group's common properties, by their documented names"),
     }
 )
 ENGINE = _object(
     {name: {"type": "boolean"} for name in Obligations.__struct_fields__},
-    what="when the engine saves; by default as the product does",
+    what="when checkpoints are saved: on a change while the resource is online, when it goes offline, and when it "
+    "fails (default: as modeled for the profile)",
 )
 NODE_CLOCK = _object(
     {
-        "ahead": {**TIME, "description": "the clock shows so much more than the true time when time starts"},
-        "behind": {**TIME, "description": "so much less"},
+        "ahead": {**TIME, "description": "how far the clock is ahead at the start"},
+        "behind": {**TIME, "description": "how far the clock is behind at the start"},
         "drift": {
             "type": "integer",
             "minimum": -1000,
             "maximum": 1000,
-            "description": "in millionths; above 0 it runs fast",
+            "description": "drift in parts per million; a positive number makes the clock run fast",
         },
     },
-    what="a node's clock that is not right: what its event log says, and how it counts its timers",
+    what="an inaccurate node clock, which affects the node's event log and timers",
 )
 QUORUM = _object(
     {
-        "model": _words(Model, "what has a vote; by default every node, and a disk where the nodes are even in number"),
-        "witness": {**WORD, "description": "the name of the witness: a disk, or a share such as '\\\\SERVER\\Witness'"},
-        "dynamic": {"type": "boolean", "description": "whether votes follow the members; from Server 2012 on they do"},
-        "dynamic_witness": {"type": "boolean", "description": "whether the witness votes only to make the total odd"},
+        "model": _words(Model, "the quorum mode (default: node majority, plus a disk witness for an even node count)"),
+        "witness": {**WORD, "description": "the witness: a disk name, or a file share such as '\\\\SERVER\\Witness'"},
+        "dynamic": {"type": "boolean", "description": "enables dynamic quorum (default: on in Server 2012 and later)"},
+        "dynamic_witness": {"type": "boolean", "description": "the witness votes only to make the total odd"},
         "without_vote": _list(WORD, description="the nodes whose NodeWeight is 0"),
         "lower_priority": {**WORD, "description": "the node that gives up its vote first (LowerQuorumPriorityNodeID)"},
     },
-    what="how the cluster counts its votes, where the generation does so",
+    what="the quorum configuration; used only by the wsfc profile",
 )
 DEFAULTS = _object(
     {
@@ -175,80 +177,89 @@ DEFAULTS = _object(
         for name in (*generation.resource, *generation.group)
         if name != "PendingTimeout"  # `timing: pending_timeout`
     },
-    what="common properties where nobody has set them; by default the generation's",
+    what="overrides the profile's default values for common resource and group properties",
 )
 CLUSTER = _object(
     {
-        "profile": _words(Profile, "the generation: nt4 is NT 4.0 to Server 2003, wsfc is Server 2008 R2 and later"),
+        "profile": _words(
+            Profile,
+            "nt4 is NT 4.0 to Server 2003, and wsfc is Server 2008 R2 and later; without 'profile' or 'release', "
+            "nt4 is used",
+        ),
         "release": {
             "anyOf": [{"type": "string"}, {"type": "integer"}],
-            "description": "which of its releases: "
-            + "; ".join(f"{name}: {', '.join(each.releases)}" for name, each in GENERATIONS.items()),
+            "description": "the Windows Server version, which also selects the profile: "
+            + "; ".join(f"{one_of(each.releases)} for {name}" for name, each in GENERATIONS.items()),
         },
         "quorum": QUORUM,
         "defaults": DEFAULTS,
-        "policy": _words(Policy, "what a restore does with local changes; 'overwrite' is what the product does"),
+        "policy": _words(
+            Policy,
+            "how a checkpoint restore treats unsaved changes. overwrite (default) discards them, as Windows does. "
+            "The others are what-if designs: quarantine first exports them to a .reg file, and merge keeps those "
+            "that do not conflict",
+        ),
         "engine": ENGINE,
-        "nodes": _list(WORD, minItems=1, maxItems=16),
-        "code_page": {
-            "type": "integer",
-            "description": "the nodes' Windows code page, in which files in ANSI are read; by default 1252",
-        },
-        "name": {**WORD, "description": "the cluster's own name, as -Cluster names it"},
+        "nodes": _list(WORD, minItems=1, maxItems=16, description="the node names"),
+        "code_page": {"type": "integer", "description": "the Windows code page for ANSI files (default: 1252)"},
+        "name": {**WORD, "description": "the cluster name, as used in the -Cluster parameter"},
         "collected": _map(
             _list(WORD),
-            "of a real cluster: the keys that were read completely, for each node or 'all'; other keys are unknown",
+            "for a collected cluster: the keys that were read completely, by node name or 'all'. The content of "
+            "other keys is unknown",
         ),
-        "starts_at": {**CLOCK, "description": "the local time of day when time starts, such as '22:00'; 00:00 if not"},
-        "clocks": _map(NODE_CLOCK),
-        "groups": _map({"anyOf": [GROUP, {"type": "null"}]}),
+        "starts_at": {**CLOCK, "description": "the time of day at the start, such as '22:00' (default: 00:00)"},
+        "clocks": _map(NODE_CLOCK, "inaccurate clocks, by node name"),
+        "groups": _map({"anyOf": [GROUP, {"type": "null"}]}, "the roles (resource groups), by name"),
         "networks": _map(
             _object(
-                {"role": _words(Role, "'client': the nodes do not speak to each other over it")}, required=("role",)
+                {"role": _words(Role, "how the network is used; a client network carries no traffic between nodes")},
+                required=("role",),
             ),
-            "the networks that connect the nodes; one for everything where left out",
+            "the cluster networks, by name (default: one network for all traffic)",
         ),
         "timing": _object(
             dict.fromkeys(TIMERS, SPAN) | {name: {"type": "integer", "minimum": 1} for name in COUNTS},
-            what="any documented timer",
+            what="overrides timeouts, intervals and counts; 'failsim profile' shows the defaults",
         ),
     },
     required=("nodes",),
+    what="the cluster's nodes, roles and settings",
 )
 _FAULT = {
-    "fault": _words(FaultKind, "what breaks; 'hang': the process of a resource exists, and answers nothing"),
-    "node": WORD,
-    "resource": WORD,
-    "key": WORD,
-    "file": WORD,
+    "fault": _words(FaultKind, "the failure or recovery to simulate; 'hang' makes a resource's process unresponsive"),
+    "node": {**WORD, "description": "the node that the fault affects"},
+    "resource": {**WORD, "description": "the resource that fails or hangs"},
+    "key": {**WORD, "description": "the registry key for open-key and close-key"},
+    "file": {**WORD, "description": "the file for quorum-damage: RESOURCE\\00000001.CPT, quolog.log or chk.tmp"},
     "by": SPAN,
     "for": SPAN,
-    "between": _list(_list(WORD)),
-    "network": {**WORD, "description": "the one network that it is about; all where left out"},
-    "one_way": {"type": "boolean", "description": "the first side hears nothing of the second, which hears it"},
-    "share": {**SHARE, "description": "how many heartbeats are lost, such as 30%"},
+    "between": _list(_list(WORD), description="the sides of a network partition, such as [[NODE1], [NODE2]]"),
+    "network": {**WORD, "description": "the network that the fault affects (default: all)"},
+    "one_way": {"type": "boolean", "description": "blocks only the traffic from the second side to the first"},
+    "share": {**SHARE, "description": "the percentage of heartbeats that are lost, such as 30%"},
 }
 _PLAIN_VALUE: Schema = {"anyOf": [TEXT, {"type": "integer"}]}
 STEP = _object(
     {
-        "at": {"anyOf": [AFTER, WHEN]},
-        "do": {"anyOf": [WORD, _list(WORD, minItems=1)]},
-        "script": {**WORD, "description": "a text that a shell runs"},
+        "at": {"anyOf": [AFTER, WHEN], "description": "when the step runs (default: right after the previous step)"},
+        "do": {"anyOf": [WORD, _list(WORD, minItems=1)], "description": "a command, or a list of commands"},
+        "script": {**WORD, "description": "the text of a script or ticket"},
         "shell": {
             "type": "string",
             "enum": ["powershell", "cmd", "prose"],
-            "description": "which; powershell, if left out",
+            "description": "the language of 'script' (default: powershell); prose is a ticket",
         },
-        "pace": {**SPAN, "description": "what passes after each command of the script"},
-        "arguments": _list(_PLAIN_VALUE, description="the script's arguments, as words of a command line"),
+        "pace": {**SPAN, "description": "the delay after each command of the script"},
+        "arguments": _list(_PLAIN_VALUE, description="the script's command-line arguments"),
         "call": {**WORD, "description": "a PowerShell command that runs after the script has defined its functions"},
-        "env": _map(_PLAIN_VALUE, "environment variables of the script"),
-        "harmless": _list(WORD, description="unsupported commands that change no registry, service or cluster"),
-        "line": {"type": "integer", "minimum": 1, "maximum": 100_000, "description": "the number of its first line"},
-        "on": {**WORD, "description": "the node on which the commands are typed"},
-        "app": {**WORD, "description": "the resource whose own process does it"},
-        "view": {"type": "integer", "enum": [32, 64]},
-        "as": {**WORD, "description": "the label of the step's writes"},
+        "env": _map(_PLAIN_VALUE, "environment variables for the script"),
+        "harmless": _list(WORD, description="unsupported commands that do not affect the registry or the cluster"),
+        "line": {"type": "integer", "minimum": 1, "maximum": 100_000, "description": "the script's first line number"},
+        "on": {**WORD, "description": "the node on which the commands run"},
+        "app": {**WORD, "description": "the resource whose process makes the change, on its owner node"},
+        "view": {"type": "integer", "enum": [32, 64], "description": "the registry view of 'app' (default: 64-bit)"},
+        "as": {**WORD, "description": "a label for the step's writes, used in results and in 'expect'"},
         **_FAULT,
     }
 )
@@ -257,41 +268,60 @@ FATES: Schema = {"anyOf": [_FATES, _list(_FATES, minItems=1)]}
 CAUSES: Schema = {"anyOf": [_words(Cause), _list(_words(Cause), minItems=1)]}
 EXPECT = _object(
     {
-        "writes": _map({"anyOf": [*FATES["anyOf"], _object({"fate": FATES, "cause": CAUSES}, required=("fate",))]}),
-        "resources": _map({"anyOf": [WORD, _object({"state": WORD, "node": WORD})]}),
-        "registry": _map(_map({"anyOf": [_map(OR_ABSENT), {"type": "null"}]})),
-        "events": _list({"type": "integer"}, description="ids of event-log entries that must be there; [] for none"),
-        "anomalies": _list(_words(AnomalyKind)),
-        "changes": {**_words(Invariant), "description": "every write survives, and no changing command is rejected"},
-    }
+        "writes": _map(
+            {"anyOf": [*FATES["anyOf"], _object({"fate": FATES, "cause": CAUSES}, required=("fate",))]},
+            "the expected fate (outcome) of each write, by label; a list accepts any of its entries",
+        ),
+        "resources": _map(
+            {"anyOf": [WORD, _object({"state": WORD, "node": WORD})]},
+            "the expected final state and owner node, by resource name",
+        ),
+        "registry": _map(
+            _map({"anyOf": [_map(OR_ABSENT), {"type": "null"}]}),
+            "the expected final registry values, by node and key; null means that the key or value does not exist",
+        ),
+        "events": _list({"type": "integer"}, description="event IDs that must be in the event log; [] expects none"),
+        "anomalies": _list(_words(AnomalyKind), description="the expected anomalies"),
+        "changes": {
+            **_words(Invariant),
+            "description": "survive: every write must survive, and no command that changes something may be "
+            "rejected. survive-unless-rejected also accepts rejected commands",
+        },
+    },
+    what="the expected results; the scenario fails if one is not met",
 )
 SCENARIO = _object(
     {
-        "scenario": {**WORD, "description": "what happens, in one sentence"},
-        "about": {**TEXT, "description": "one paragraph for a reader"},
+        "scenario": {**WORD, "description": "the title (optional)"},
+        "about": {**TEXT, "description": "a description, in one paragraph"},
         "cluster": CLUSTER,
-        "registry": _map(REGISTRY, "what the nodes' registries hold before the cluster forms; 'all' for every node"),
-        "steps": _list(STEP),
-        "until": TIME,
+        "registry": _map(REGISTRY, "the initial registry content, by node name; 'all' applies to every node"),
+        "steps": _list(STEP, description="the commands, scripts and faults to simulate; a cluster file needs none"),
+        "until": {**TIME, "description": "when the run ends (default: 60s after the last step)"},
         "may": _list(
             _object(
                 {
                     **_FAULT,
-                    "do": {**WORD, "description": "what somebody else may type, such as a move of a group"},
-                    "on": {**WORD, "description": "the node on which it is typed"},
-                    "at_most": {"type": "integer", "minimum": 1, "maximum": 100},
+                    "do": {**WORD, "description": "a cluster command that someone else might run, such as a move"},
+                    "on": {**WORD, "description": "the node on which the command runs"},
+                    "at_most": {
+                        "type": "integer",
+                        "minimum": 1,
+                        "maximum": 100,
+                        "description": "how many times it can happen in one run (default: 1)",
+                    },
                 },
-                what="what may happen at any time: a fault, or a command to the cluster",
-            )
+            ),
+            description="faults and cluster commands that can happen at any time, or not at all",
         ),
         "choices": _map(
-            {"anyOf": [{"type": "integer", "minimum": 0, "description": "which alternative, from 0"}, TIME]},
-            "choices that every run of it takes, by their names, as 'failsim replay --shrink' writes them",
+            {"anyOf": [{"type": "integer", "minimum": 0, "description": "the index of an alternative, from 0"}, TIME]},
+            "fixed timings and other choices for every run, by name, as written by 'failsim replay --shrink'",
         ),
         "expect": EXPECT,
     },
     required=("cluster",),
-    what="a scenario of failsim",
+    what="a failsim scenario or cluster file",
 )
 
 
@@ -309,12 +339,12 @@ _TYPES: dict[str, tuple[type, ...]] = {
     "null": (type(None),),
 }
 _NAMES = {
-    "object": "a map",
+    "object": "a mapping",
     "array": "a list",
-    "string": "text",
+    "string": "a string",
     "integer": "a whole number",
     "boolean": "true or false",
-    "null": "nothing",
+    "null": "empty",
 }
 
 
@@ -328,12 +358,12 @@ def check(item: Item, file: str, described: Schema = SCENARIO, where: str = "the
         fitting = [each for each in alternatives if _fits(item, each)]
         if not fitting:
             _refuse_unitless(item, file, alternatives, where)
-            kinds = " or ".join(dict.fromkeys(_NAMES[each["type"]] for each in alternatives))
-            raise ScenarioError(file, item.line, item.column, f"{where} is {_shown(item)}; it would be {kinds}")
+            kinds = one_of(dict.fromkeys(_NAMES[each["type"]] for each in alternatives))
+            raise ScenarioError(file, item.line, item.column, f"{where} is {_shown(item)}; expected {kinds}")
         described = _nearest_alternative(item, fitting)
     elif not _fits(item, described):
         _refuse_unitless(item, file, [described], where)
-        problem = f"{where} is {_shown(item)}; it would be {_wanted(item, described)}"
+        problem = f"{where} is {_shown(item)}; expected {_wanted(item, described)}"
         raise ScenarioError(file, item.line, item.column, problem)
     if described["type"] == "object":
         _check_object(item, file, described, where)
@@ -360,14 +390,14 @@ def _wanted(item: Item, described: Schema) -> str:
     """What would stand there; the text that does, written so, where that is what was meant."""
     name = _NAMES[described["type"]]
     if "enum" in described:
-        return " or ".join(described["enum"])
+        return one_of(described["enum"])
     if described["type"] == "array" and isinstance(item.value, dict):
-        return f"{name}, each entry of which begins with '- '"
+        return f"{name}, with '- ' before each entry"
     if described.get("items") == WORD and isinstance(item.value, str) and item.value:
         words = [quoted(word) if "\\" in word else word for word in map(str.strip, item.value.split(","))]
-        return f"{name}: [{', '.join(words)}]"
+        return f"{name}, such as [{', '.join(words)}]"
     if "do" in described.get("properties", {}) and isinstance(item.value, str):
-        return f"{name}, and a command stands behind 'do: '"
+        return f"{name}, with 'do: ' before the command"
     return name
 
 
@@ -402,11 +432,11 @@ def _check_object(item: Item, file: str, described: Schema, where: str) -> None:
             )
         else:
             if not key:
-                raise ScenarioError(file, place.line, place.column, f"an empty name in {where}; name it")
+                raise ScenarioError(file, place.line, place.column, f"empty key in {where}; give it a name")
             check(below, file, others, quoted(key))
     for key in described.get("required", ()):
         if key not in item.value:
-            raise ScenarioError(file, item.line, item.column, f"{where} has no '{key}'; it needs one")
+            raise ScenarioError(file, item.line, item.column, f"missing required key '{key}'; add it to {where}")
 
 
 def _check_array(item: Item, file: str, described: Schema, where: str) -> None:
@@ -416,7 +446,8 @@ def _check_array(item: Item, file: str, described: Schema, where: str) -> None:
         wanted = (
             str(low) if low == described.get("maxItems") else f"at least {low}" if size < low else f"at most {high}"
         )
-        raise ScenarioError(file, item.line, item.column, f"{where} has {size} entries; it would have {wanted}")
+        found = "1 entry" if size == 1 else f"{size} entries"
+        raise ScenarioError(file, item.line, item.column, f"{where} has {found}; expected {wanted}")
     for below in item.value:
         check(below, file, described["items"], f"an entry of {where}")
 
@@ -426,25 +457,25 @@ def _check_scalar(item: Item, file: str, described: Schema, where: str) -> None:
     if "enum" in described and value not in described["enum"]:
         cause = _cause(value) if described["enum"] == _FATES["enum"] else None
         if cause is not None:
-            hint = f"; that is a cause: {{fate: lost, cause: {cause}}} would be an expectation"
+            hint = f"; expected a fate, so write {{fate: lost, cause: {cause}}}"
         elif isinstance(value, str):
             hint = nearest(value, described["enum"])
             if described["enum"] in _EXPLAINED and "did you mean" not in hint:
                 hint += f" ({described['description']})"
         else:
-            hint = "; it would be " + " or ".join(str(each) for each in described["enum"])
+            hint = f"; expected {one_of(described['enum'])}"
         raise ScenarioError(file, item.line, item.column, f"{where} is {quoted(value)}{hint}")
     if "pattern" in described and not re.match(described["pattern"], value):
         hint = meant(value) if described["pattern"] in (PATTERN, AFTER["pattern"]) else ""
-        problem = f"{where} is {quoted(value)}; {hint or 'it would be ' + described['description']}"
+        problem = f"{where} is {quoted(value)}; {hint or 'expected ' + described['description']}"
         raise ScenarioError(file, item.line, item.column, problem)
     if "minLength" in described and not value:
-        raise ScenarioError(file, item.line, item.column, f"{where} is empty; name it")
+        raise ScenarioError(file, item.line, item.column, f"{where} is empty; give it a value")
     if "minimum" in described and not described["minimum"] <= value <= described.get("maximum", value):
         wanted = (
             f"at least {described['minimum']}" if value < described["minimum"] else f"at most {described['maximum']}"
         )
-        raise ScenarioError(file, item.line, item.column, f"{where} is {value}; it would be {wanted}")
+        raise ScenarioError(file, item.line, item.column, f"{where} is {value}; it must be {wanted}")
 
 
 _EXPLAINED = [list(Profile), list(ResourceType)]
@@ -459,7 +490,7 @@ def _cause(word: object) -> Cause | None:
 def _shown(item: Item) -> str:
     match item.value:
         case dict():
-            return "a map"
+            return "a mapping"
         case list():
             return "a list"
         case None:

@@ -17,7 +17,7 @@ LONGEST = 100 * 365 * UNITS["d"]
 def parse_time(text: str) -> int:
     """Microseconds. Raises ValueError, whose message says what would be right."""
     if not _WHOLE.match(text) or len(text) > 60:
-        raise ValueError(meant(text) or "a time is a number and a unit, such as 250ms, 10s, 2min, 1h, 3d or 1min30s")
+        raise ValueError(meant(text) or "expected a number and a unit, such as 250ms, 10s, 2min, 1h, 3d or 1min30s")
     total = 0
     for whole, fraction, unit in _PART.findall(text):
         scale = UNITS[unit]
@@ -25,10 +25,10 @@ def parse_time(text: str) -> int:
         if fraction:
             part, rest = divmod(int(fraction) * scale, 10 ** len(fraction))
             if rest:
-                raise ValueError("finer than a microsecond; a timer is 1us or longer")
+                raise ValueError("the smallest unit of time is one microsecond (1us)")
             total += part
     if total > LONGEST:
-        raise ValueError("longer than a hundred years; a run is shorter")
+        raise ValueError("the maximum time is 100 years")
     return total
 
 
@@ -39,9 +39,9 @@ def microseconds(time: int | str, name: str) -> int:
     except ValueError as error:
         raise ValueError(f"{name}={time!r}: {error}") from None
     if isinstance(found, bool) or not isinstance(found, int):
-        raise ValueError(f"{name}={time!r}: a time is a number of microseconds, or a text such as '10min'")
+        raise ValueError(f"{name}={time!r}: expected a number of microseconds, or a string such as '10min'")
     if not 0 <= found <= LONGEST:
-        raise ValueError(f"{name}={time!r}: a time is 0 or more, and at most a hundred years; '10min' would do")
+        raise ValueError(f"{name}={time!r}: the time must be between 0 and 100 years")
     return found
 
 
@@ -62,12 +62,12 @@ def meant(text: str) -> str:
     """What somebody may have meant by a text that is no time, in a few words; empty where that cannot be said."""
     plus, close = ("+" if text.startswith("+") else ""), re.sub(r"\s+", "", text.lower()).removeprefix("+")
     if re.fullmatch(r"\d{1,2}:\d\d(:\d\d)?", close):
-        return "that is a time of day, and times count from the beginning of the run: 30min is half an hour into it"
+        return "use the time since the start of the run, such as 30min, instead of a time of day"
     if re.fullmatch(r"\d{1,20}(\.\d{1,20})?", close):
-        return f"a time has a unit: {plus}{close}s or {plus}{close}min"
+        return f"add a unit, such as {plus}{close}s or {plus}{close}min"
     low, dash, high = close.partition("-")
     if dash and _WHOLE.match(low) and _WHOLE.match(high):
-        return f"a window is {{between: [{low}, {high}]}}"
+        return f"write a time range as {{between: [{low}, {high}]}}"
     for unit, spelled in _SPELLED.items():
         close = spelled.sub(unit, close)
     if len(close) > 60 or not _WHOLE.match(close):

@@ -23,7 +23,7 @@ def mistake(error: yaml.MarkedYAMLError, text: str) -> tuple[int, int, str]:
     """Line, column and what to say."""
     at, begun = error.problem_mark or error.context_mark, error.context_mark
     if at is None:
-        return 1, 1, f"{error.problem or error.context}; mind quotes, brackets and indentation"
+        return 1, 1, f"{error.problem or error.context}; check quotes, brackets and indentation"
     lines = [*_BREAK.split(text), ""]
     for mark in (at, begun):
         found = None if mark is None else _wrong_blank(lines[mark.line])
@@ -38,10 +38,10 @@ def _wrong_blank(line: str) -> tuple[int, str] | None:
     """A blank that YAML does not take for one: a tab before the line's first word, a no-break space anywhere."""
     tab = line[: len(line) - len(line.lstrip(" \t-"))].find("\t")
     if tab >= 0:
-        return tab + 1, "a tab; lines are indented with blanks"
+        return tab + 1, "the line is indented with a tab; use spaces"
     for column, char in enumerate(line, 1):
         if char in NO_BREAK:
-            return column, f"a no-break space (U+{ord(char):04X}), as web pages have them; type a plain blank"
+            return column, f"found a no-break space (U+{ord(char):04X}); replace it with a normal space"
     return None
 
 
@@ -50,30 +50,30 @@ def _said(error: yaml.MarkedYAMLError, at: yaml.Mark, begun: yaml.Mark | None, l
     before, char = line[: at.column], line[at.column : at.column + 1]
     opened = at if begun is None else begun
     if "nesting" in problem:
-        return at, f"{problem}; no scenario is that deep"
-    never_closed = "a quote that is never closed; close it"
+        return at, f"{problem}; check for unclosed brackets"
+    never_closed = "the string is not closed; add the closing quote"
     if "escape character" in problem or "hexdecimal" in problem:
         if opened.line != at.line:
             return opened, never_closed
-        return at, "a backslash within double quotes; single quotes take it as it is"
+        return at, "a backslash in double quotes starts an escape sequence; use single quotes"
     if "mapping values" in problem:
         if ": " in before:
-            return at, "a colon within a value; put the value into quotes"
-        return at, "the line before has neither ended nor a colon; 'key: value' has one"
+            return at, "the value contains a colon; put the value in quotes"
+        return at, "unexpected colon; check the previous line for a missing colon, and check the indentation"
     if "expected ':'" in problem:
-        return opened, "a line that is neither 'key: value' nor '- entry'; mind the colon and the blank"
+        return opened, "expected 'key: value' or '- entry'; check for a missing colon or space"
     if "flow sequence" in context or "flow mapping" in context:
         bracket = "[" if "sequence" in context else "{"
-        return opened, f"the bracket {bracket} is not closed, or a comma is missing; close it"
+        return opened, f"the bracket {bracket} is not closed; add the closing bracket or a missing comma"
     if "end of stream" in problem:
         return opened, never_closed
     if "while parsing a block" in context:
         if before.strip(" -"):
-            return at, "a value goes on after its quote or bracket is closed; put the whole of it into quotes"
-        return at, "indented unlike its neighbours; what belongs together begins in the same column"
+            return at, "unexpected text after a closing quote or bracket; put the whole value in quotes"
+        return at, "inconsistent indentation; start entries of the same level in the same column"
     if "start any token" in problem or "alphabetic or numeric" in problem:
         opening = char if "token" in problem else line[opened.column : opened.column + 1]
-        return opened, f"a value cannot begin with {opening}; put it into quotes"
+        return opened, f"a value cannot begin with {opening}; put it in quotes"
     if "sequence entries" in problem:
-        return at, "an entry of a list within a line; '- ' begins a line of its own"
-    return at, f"{problem}; put the value into quotes"
+        return at, "unexpected list entry; start each '- ' entry on a new line"
+    return at, f"{problem}; put the value in quotes"

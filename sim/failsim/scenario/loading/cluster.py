@@ -15,7 +15,7 @@ from failsim.cluster.state import State
 from failsim.cluster.votes import Model
 from failsim.registry import KeyPath, Value
 from failsim.scenario.document import Item, nearest, one_of, quoted
-from failsim.scenario.loading.source import Source, entries, one_or_more, pairs
+from failsim.scenario.loading.source import Source, duplicate, entries, one_or_more, pairs
 from failsim.scenario.schema import RELEASES, release_in
 from failsim.scenario.words import find
 
@@ -64,14 +64,13 @@ def _groups(source: Source, item: Item, nodes: tuple[str, ...]) -> tuple[dict[st
     for name, group_item in pairs(item.get("groups")):
         place = item.value["groups"].keys[name]
         if find(name, groups) is not None:
-            raise source.fail(place, f"a second group {quoted(name)}; Windows takes the names for equal")
+            raise source.fail(place, duplicate("group", name))
         members = None if group_item.value is None else group_item.get("resources")
         for resource, resource_item in pairs(members):
             assert members is not None
             if find(resource, resources) is not None:
-                raise source.fail(
-                    members.keys[resource], f"a second resource {quoted(resource)}; a resource is in one group"
-                )
+                problem = f"duplicate resource {quoted(resource)}; resource names must be unique in the cluster"
+                raise source.fail(members.keys[resource], problem)
             resources[resource] = _resource(
                 source, resource, name, resource_item, [each for each, _ in pairs(members)], nodes
             )
@@ -100,9 +99,9 @@ def _resource(
     for each in entries(item.get("checkpoints")):
         key = _checkpoint_key(source, each)
         if key in checkpoints:
-            raise source.fail(each, f"checkpoint {quoted(each.value)} stands twice; a key is checkpointed once")
+            raise source.fail(each, f"duplicate checkpoint {quoted(each.value)}; list each key once")
         if kind is ResourceType.PHYSICAL_DISK:
-            raise source.fail(each, "a Physical Disk has no registry checkpoints; give them to a service on it")
+            raise source.fail(each, "a Physical Disk cannot have checkpoints; move them to the service that uses it")
         checkpoints.append(key)
     depends_on = tuple(_dependency(source, each, name, siblings) for each in entries(item.get("depends_on")))
     owners, reads, stated = item.get("possible_owners"), item.get("reads"), item.get("state")
@@ -144,7 +143,7 @@ def _owned(
         possible = resources[name].possible_owners
         if possible is not None and owner not in possible:
             assert members is not None
-            problem = f"{owner} owns the group when time starts, and is no possible owner of {quoted(name)}; add it"
+            problem = f"{owner} owns the group but is not a possible owner of {quoted(name)}; add it to this list"
             raise source.fail(members.value[name].value["possible_owners"], problem)
 
 
@@ -164,7 +163,7 @@ def _no_circle(source: Source, members: Item | None, group: GroupPlan, resources
             if each == name:
                 assert members is not None
                 raise source.fail(
-                    members.keys[name], f"{quoted(name)} depends on itself, by its 'depends_on'; break the circle"
+                    members.keys[name], f"{quoted(name)} has a circular dependency; remove an entry from 'depends_on'"
                 )
             if each not in reached:
                 reached.add(each)
@@ -177,8 +176,8 @@ def _supported(source: Source, members: Item | None, group: GroupPlan, resources
         lacking = [each for each in resources[name].depends_on if not resources[each].online]
         if resources[name].online and lacking:
             assert members is not None
-            problem = f"{quoted(name)} is online and depends on {quoted(lacking[0])}, which is offline"
-            raise source.fail(members.keys[name], f"{problem}; give it 'state: Offline' too")
+            problem = f"{quoted(name)} is online but depends on {quoted(lacking[0])}, which is offline"
+            raise source.fail(members.keys[name], f"{problem}; add 'state: Offline' to {quoted(name)}")
 
 
 def _checkpoint_key(source: Source, item: Item) -> KeyPath:
@@ -186,13 +185,13 @@ def _checkpoint_key(source: Source, item: Item) -> KeyPath:
     text = item.value
     if text.startswith("\\") or text.upper().split("\\")[0] in ("HKLM", "HKEY_LOCAL_MACHINE"):
         right = text.lstrip("\\").split("\\", 1)[-1] if not text.startswith("\\") else text.lstrip("\\")
-        raise source.fail(item, f"checkpoint {quoted(text)} is not relative to HKEY_LOCAL_MACHINE; '{right}' would be")
+        raise source.fail(item, f"checkpoint {quoted(text)} must be relative to HKEY_LOCAL_MACHINE; write '{right}'")
     if "/" in text and "\\" not in text:
         right = text.replace("/", "\\")
-        raise source.fail(item, f"checkpoint {quoted(text)} has slashes between its names; '{right}' would be a key")
+        raise source.fail(item, f"checkpoint {quoted(text)} must use backslashes; write '{right}'")
     key = source.path(item, text)
     if database.ROOT.covers(key):
-        raise source.fail(item, f"checkpoint {quoted(text)} is in the cluster database, which needs none; leave it out")
+        raise source.fail(item, f"checkpoint {quoted(text)} is in the cluster database, which is replicated; remove it")
     return key
 
 
@@ -211,7 +210,7 @@ def _allowed(source: Source, item: Item) -> Between | OneOf:
         return OneOf(tuple(each.value for each in one_or_more(item)))
     low, high = (each.value for each in item.value["between"].value)
     if low > high:
-        raise source.fail(item.value["between"], "no number is between these; put the smaller one first")
+        raise source.fail(item.value["between"], "the range is empty; put the smaller number first")
     return Between(low, high)
 
 
@@ -228,7 +227,7 @@ def _with_parameters(source: Source, item: Item, properties: dict[str, Value]) -
         if find(name, database.COMMON) is not None:
             raise source.fail(place, f"{quoted(name)} is a common property; move it to 'properties'")
         if find(name, found) is not None:
-            raise source.fail(place, f"a second parameter {quoted(name)}; Windows takes the names for equal")
+            raise source.fail(place, duplicate("parameter", name))
         found[name] = source.value(value)
     return found
 
@@ -238,9 +237,10 @@ def _prop(source: Source, item: Item, name: str, value: Item, known: dict[str, s
     if name not in known:
         raise source.fail(place, f"unknown property {quoted(name)}{nearest(name, known)}")
     if isinstance(value.value, int) != (known[name] == "number"):
-        raise source.fail(value, f"property '{name}' is {quoted(value.value)}; it would be a {known[name]}")
+        wanted = "a number" if known[name] == "number" else "a string"
+        raise source.fail(value, f"property '{name}' must be {wanted}, not {quoted(value.value)}")
     if name in database.LIMITS and not 0 <= value.value <= database.LIMITS[name]:
-        raise source.fail(value, f"{value.value} does not fit property {name}; 0 to {database.LIMITS[name]} would")
+        raise source.fail(value, f"property '{name}' must be from 0 to {database.LIMITS[name]}, not {value.value}")
     return source.value(value)
 
 
@@ -251,14 +251,14 @@ def _quorum(source: Source, item: Item | None, nodes: tuple[str, ...]) -> Quorum
     stated = dict(pairs(item))
     model = None if "model" not in stated else Model(stated["model"].value)
     if model is Model.NODE_AND_SHARE and "witness" not in stated:
-        raise source.fail(stated["model"], f"'{model}' needs a share; 'witness: \\\\SERVER\\SHARE' would name it")
+        raise source.fail(stated["model"], f"'{model}' requires a file share; add 'witness: \\\\SERVER\\SHARE'")
     if model is Model.NODE_MAJORITY and "witness" in stated:
-        raise source.fail(item.keys["witness"], f"'{model}' has no witness; leave it out, or take another model")
+        raise source.fail(item.keys["witness"], f"'{model}' does not use a witness; remove it or change 'model'")
     without = () if "without_vote" not in stated else source.unique(stated["without_vote"], "node")
     for each in () if not without else stated["without_vote"].value:
         source.known(each, nodes, "node")
     if len(without) == len(nodes):
-        raise source.fail(stated["without_vote"], "no node has a vote; leave one out")
+        raise source.fail(stated["without_vote"], "at least one node must have a vote; remove one from 'without_vote'")
     lower = stated.get("lower_priority")
     return QuorumPlan(
         model=model,
@@ -277,10 +277,10 @@ def _networks(source: Source, item: Item | None) -> dict[str, Role]:
     found: dict[str, Role] = {}
     for name, each in item.items():
         if find(name, found) is not None:
-            raise source.fail(item.keys[name], f"a second network {quoted(name)}; Windows takes the names for equal")
+            raise source.fail(item.keys[name], duplicate("network", name))
         found[name] = Role(each.value["role"].value)
     if not any(role.between_nodes for role in found.values()):
-        raise source.fail(item, "no network connects the nodes; make one of them 'internal' or 'mixed'")
+        raise source.fail(item, "no network connects the nodes; set one network's role to 'internal' or 'mixed'")
     return found
 
 
@@ -291,7 +291,7 @@ def _clocks(source: Source, item: Item | None, nodes: tuple[str, ...]) -> dict[s
         node = source.known(item.keys[name], nodes, "node")
         ahead, behind, drift = each.get("ahead"), each.get("behind"), each.get("drift")
         if ahead is not None and behind is not None:
-            raise source.fail(behind, "a clock is either ahead or behind; one of the two would be right")
+            raise source.fail(behind, "a clock cannot be both 'ahead' and 'behind'; remove one of them")
         shift = source.time(ahead) if ahead is not None else -source.time(behind) if behind is not None else 0
         found[node] = NodeClock(shift, 0 if drift is None else drift.value)
     return found
@@ -322,7 +322,7 @@ def _timer(source: Source, name: str, item: Item) -> Span:
     span = source.span(item)
     shortest = span.low if isinstance(span, Window) else span
     if name in PERIODS and shortest == 0:
-        raise source.fail(item, f"'{name}' comes round again and again, and cannot be 0; 1ms or longer would do")
+        raise source.fail(item, f"'{name}' is a repeat interval and cannot be 0; use a time such as 1ms")
     return span
 
 

@@ -11,7 +11,7 @@ from failsim.history.expect import Expect, ExpectedResource, ExpectedValue, Expe
 from failsim.history.verdict import AnomalyKind, Cause, Fate
 from failsim.registry import KeyPath, physical
 from failsim.scenario.document import Item, nearest, one_line, quoted
-from failsim.scenario.loading.source import Source, one_or_more, pairs
+from failsim.scenario.loading.source import Source, invalid_key, one_or_more, pairs
 from failsim.scenario.loading.steps import Steps
 from failsim.scenario.model import App, Do, Step
 from failsim.scenario.words import find
@@ -51,7 +51,7 @@ def _expected_write(source: Source, steps: Steps, item: Item, label: str, each: 
     of_a_script = steps.scripts and re.match(r"lines? \d+", label)
     if label not in steps.labels and not of_a_script:
         place = item.value["writes"].keys[label]
-        hint = nearest(label, steps.labels) if steps.labels else f"; 'as: {one_line(label)}' gives it to a step"
+        hint = nearest(label, steps.labels) if steps.labels else f"; add 'as: {one_line(label)}' to a step"
         raise source.fail(place, f"no step has the label {quoted(label)}{hint}")
     fate = each.value["fate"] if isinstance(each.value, dict) else each
     cause = each.get("cause") if isinstance(each.value, dict) else None
@@ -60,7 +60,7 @@ def _expected_write(source: Source, steps: Steps, item: Item, label: str, each: 
     if causes and not {Fate.LOST, Fate.STRANDED, Fate.UNKNOWN} & set(fates):
         assert cause is not None
         raise source.fail(
-            cause, f"a write that is {fates[0]} has no cause; only 'lost', 'stranded' and 'unknown' have one"
+            cause, f"fate '{fates[0]}' cannot have a cause; use 'cause' only with lost, stranded or unknown"
         )
     return ExpectedWrite(fates, causes)
 
@@ -89,8 +89,7 @@ def _expected_values(source: Source, steps: Steps, item: Item | None) -> list[Ex
             try:
                 key = physical(KeyPath.parse_hklm(text))
             except ValueError:
-                problem = f"{quoted(text)} is no key below HKEY_LOCAL_MACHINE; 'HKLM\\SOFTWARE\\...' would be"
-                raise source.fail(keys.keys[text], problem) from None
+                raise source.fail(keys.keys[text], invalid_key(text)) from None
             found.append(ExpectedValue(node, key, None, present=values.value is not None))
             if values.value == {}:
                 continue
@@ -108,7 +107,7 @@ def _expected_value(source: Source, steps: Steps, node: str, key: KeyPath, name:
     if isinstance(item.value, int) and not isinstance(item.value, bool):
         if not 0 <= item.value < 2**64:
             raise source.fail(
-                item, f"{item.value} fits neither REG_DWORD nor REG_QWORD; 0 to 18446744073709551615 would"
+                item, f"{item.value} is out of range for REG_DWORD and REG_QWORD; use 0 to 18446744073709551615"
             )
         return ExpectedValue(node, key, name, number=item.value)
     return ExpectedValue(node, key, name, source.value(item))

@@ -75,19 +75,19 @@ def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: I
     needed = NEEDS[kind]
     for name in needed:
         if name not in item.value:
-            raise source.fail(item, f"fault '{kind}' has no '{name}'; it needs one")
+            raise source.fail(item, f"missing required key '{name}'; fault '{kind}' needs it")
     known = (*needed, *ALLOWS.get(kind, ()))
     for name in ("node", "resource", "key", "file", "by", "between", *ABOUT_NETWORKS):
         if name in item.value and name not in known:
-            raise source.fail(item.keys[name], f"'{name}' does not go with fault '{kind}'; leave it out")
+            raise source.fail(item.keys[name], f"'{name}' cannot be used with fault '{kind}'; remove it")
     lasts = item.get("for")
     if lasts is not None and kind not in LASTING:
-        raise source.fail(item.keys["for"], f"fault '{kind}' does not last; leave 'for' out")
+        raise source.fail(item.keys["for"], f"fault '{kind}' does not take a duration; remove 'for'")
     node, resource, key, file, by = (item.get(name) for name in ("node", "resource", "key", "file", "by"))
     network, one_way, share = (item.get(name) for name in ABOUT_NETWORKS)
     between = () if kind is not FaultKind.PARTITION else _sides(source, plan.nodes, item.value["between"])
     if one_way is not None and one_way.value and len(between) != 2:
-        raise source.fail(one_way, f"a one-way partition has two sides, this one has {len(between)}; take the rest out")
+        raise source.fail(one_way, f"a one-way partition needs two sides, not {len(between)}; edit 'between'")
     return Fault(
         kind,
         node=None if node is None else source.known(node, plan.nodes, "node"),
@@ -106,13 +106,13 @@ def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: I
 def _sides(source: Source, nodes: tuple[str, ...], item: Item) -> tuple[tuple[str, ...], ...]:
     """The sides of a partition: at least two, and no node on two of them."""
     if len(item.value) < 2:
-        raise source.fail(item, "a partition has two sides at least; [[NODE1], [NODE2]] is one")
+        raise source.fail(item, "a partition needs at least two sides; write them as [[NODE1], [NODE2]]")
     seen: set[str] = set()
     for side in item.value:
         for each in side.value:
             node = source.known(each, nodes, "node")
             if node in seen:
-                raise source.fail(each, f"{quoted(node)} is on a side already; a node is on one")
+                raise source.fail(each, f"node {quoted(node)} appears twice in the partition; list it once")
             seen.add(node)
     return tuple(tuple(source.known(each, nodes, "node") for each in side.value) for side in item.value)
 
@@ -131,7 +131,8 @@ def _image_file(source: Source, plan: ClusterPlan, resources: tuple[str, ...], i
     known = {each for name in resources for each in (name.lower(), guid("resource", name))}
     stem, _, suffix = name.partition(".")
     if folder.lower() not in known or not stem.isdecimal() or not stem.isascii() or suffix.lower() != "cpt":
-        raise source.fail(item, f"{quoted(item.value)} is no image; 'RESOURCE\\00000001.CPT' would be, or 'quolog.log'")
+        wanted = "expected 'RESOURCE\\00000001.CPT', 'quolog.log' or 'chk.tmp'"
+        raise source.fail(item, f"unknown quorum disk file {quoted(item.value)}; {wanted}")
     return f"{folder}\\{name}"
 
 

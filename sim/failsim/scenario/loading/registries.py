@@ -11,7 +11,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, apply_reg, as_typed, in_view, physical, read_hive
 from failsim.registry.hive import SIGNATURE
 from failsim.scenario.document import Item, nearest, quoted
-from failsim.scenario.loading.source import Source, pairs
+from failsim.scenario.loading.source import Source, duplicate, pairs
 from failsim.scenario.words import find
 
 
@@ -31,7 +31,7 @@ def registry(source: Source, plan: ClusterPlan, item: Item | None) -> dict[str, 
                 hint = nearest(name, ("all", *plan.nodes))
                 raise source.fail(item.keys[name], f"unknown node {quoted(name)}{hint}")
             if found in own:
-                raise source.fail(item.keys[name], f"a second node {quoted(name)}; Windows takes the names for equal")
+                raise source.fail(item.keys[name], duplicate("node", name))
             own[found] = each
     for node, each in own.items():
         trees[node] = _keys(source, each, trees[node], keys)
@@ -46,10 +46,10 @@ def _files(source: Source, item: Item) -> list[tuple[Item, KeyPath | None]]:
         named = [(item.keys[name], each) for name, each in item.items()]
         for name, each in named:
             if not isinstance(each.value, str):
-                raise source.fail(each, f"the key of {quoted(name.value)} is no text; 'HKLM\\SOFTWARE\\...' would be")
+                raise source.fail(each, f"{quoted(name.value)} needs a key path; write it as 'HKLM\\SOFTWARE\\...'")
         return [(name, source.hklm(each, each.value)) for name, each in named]
     if not isinstance(item.value, str):
-        raise source.fail(item, "'file' is no text; it would be the name of a .reg file beside the scenario")
+        raise source.fail(item, "'file' must be a file name; use a .reg file in the scenario's folder")
     return [(item, None)]
 
 
@@ -58,24 +58,22 @@ def _taken(source: Source, name: Item, key: KeyPath | None, tree: KeyTree, check
     data = source.there(name, name.value)
     if data[:4] != SIGNATURE:
         if key is not None:
-            raise source.fail(
-                name, f"file {quoted(name.value)} is no hive and names its keys itself; leave the key out"
-            )
+            raise source.fail(name, f"file {quoted(name.value)} is not a hive, so it takes no key; remove the key")
         tree = apply_reg(tree, in_view(source.parsed(name.value, data)))
         if tree.at(database.ROOT) is not None:
-            problem = "has keys of the cluster database, which the cluster sets up; take them out"
+            problem = "contains cluster database keys (HKLM\\Cluster), which failsim generates; remove them"
             raise source.fail(name, f"file {quoted(name.value)} {problem}")
         return tree
     if key is None:
-        right = f"'file: {{{name.value}: HKLM\\SOFTWARE\\...}}' names it"
+        right = f"set the key with 'file: {{{name.value}: HKLM\\SOFTWARE\\...}}'"
         if len(checkpointed) != 1:
-            raise source.fail(name, f"file {quoted(name.value)} is a hive, which does not say its key; {right}")
+            raise source.fail(name, f"hive {quoted(name.value)} does not record its key path; {right}")
         key = checkpointed[0]
-        source.remark([f"{name.value}: taken for {as_typed(key)}, the only key with a checkpoint; {right}"])
+        source.remark([f"{name.value}: assumed to be {as_typed(key)}, the only checkpointed key; {right}"])
     try:
         return tree.with_key(key, read_hive(data))
     except HiveError as error:
-        raise source.fail(name, f"file {quoted(name.value)} is no hive that can be read: {error}") from None
+        raise source.fail(name, f"cannot read {quoted(name.value)} as a hive: {error}") from None
 
 
 def _keys(source: Source, item: Item, tree: KeyTree, checkpointed: list[KeyPath]) -> KeyTree:
@@ -85,7 +83,7 @@ def _keys(source: Source, item: Item, tree: KeyTree, checkpointed: list[KeyPath]
                 tree = _taken(source, name, key, tree, checkpointed)
             continue
         if isinstance(each.value, str):
-            raise source.fail(each, f"key {quoted(text)} is a text; it would be a map of values")
+            raise source.fail(each, f"key {quoted(text)} must be a mapping of values; write {{Name: data}}")
         key = source.hklm(item.keys[text], text)
         stated = {} if each.value is None else each.value
         if "volatile" in stated and stated["volatile"].value is True:
@@ -97,7 +95,7 @@ def _keys(source: Source, item: Item, tree: KeyTree, checkpointed: list[KeyPath]
             if name == "volatile" and isinstance(value.value, bool):
                 continue
             if find(name, names) is not None:
-                raise source.fail(each.keys[name], f"a second value {quoted(name)}; Windows takes the names for equal")
+                raise source.fail(each.keys[name], duplicate("value", name))
             names.append(name)
             tree = tree.with_value(key, "" if name == "(default)" else name, source.value(value))
     return tree
@@ -112,7 +110,7 @@ def checkpointed(source: Source, plan: ClusterPlan, cluster: Item, registry: dic
             if tree is None:
                 groups = cluster.value["groups"].value[resource.group].value["resources"].value[resource.name]
                 place = groups.value["checkpoints"].value[number]
-                problem = f"checkpoint '{key}': {owner} has no such key; add it below 'registry: all:'"
+                problem = f"checkpoint '{key}': {owner} has no such key; add the key under 'registry: all:'"
                 raise source.fail(place, problem)
 
 
@@ -123,7 +121,7 @@ def healthy(source: Source, plan: ClusterPlan, cluster: Item, registry: dict[str
         found = misfit(resource.needs, registry[owner]) if resource.online else None
         if found is not None:
             groups = cluster.value["groups"].value[resource.group].value["resources"].value[resource.name]
-            shown = "nothing" if found.found is None else found.found.show()
+            shown = "missing" if found.found is None else found.found.show()
             value = f"{found.key.hklm}\\{found.value or '(default)'}"
-            problem = f"{quoted(value)} is {shown} on {owner}, where the resource is online; {found.wanted} would fit"
+            problem = f"{quoted(value)} is {shown} on {owner}, where the resource is online; it needs {found.wanted}"
             raise source.fail(groups.value["needs"], problem)

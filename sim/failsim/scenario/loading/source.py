@@ -55,7 +55,7 @@ class Source:
         names: list[str] = []
         for each in item.value:
             if find(each.value, names) is not None:
-                raise self.fail(each, f"a second {kind} {quoted(each.value)}; Windows takes the names for equal")
+                raise self.fail(each, duplicate(kind, each.value))
             names.append(each.value)
         return tuple(names)
 
@@ -71,14 +71,14 @@ class Source:
         try:
             return KeyPath.parse(text)
         except ValueError:
-            raise self.fail(item, f"{quoted(text)} has an empty name between backslashes; take one out") from None
+            raise self.fail(item, f"{quoted(text)} has an empty key name; remove the extra backslash") from None
 
     def time(self, item: Item, text: str | None = None) -> int:
         """A time in microseconds."""
         try:
             return parse_time(item.value if text is None else text)
         except ValueError as error:
-            raise self.fail(item, f"{quoted(item.value)} is no time: {error}") from None
+            raise self.fail(item, f"invalid time {quoted(item.value)}; {error}") from None
 
     def span(self, item: Item) -> Span:
         """A time or a window of times; where they count from (`+`) is the step's business."""
@@ -86,7 +86,7 @@ class Source:
             return self.time(item, item.value.removeprefix("+"))
         low, high = (self.time(each, each.value.removeprefix("+")) for each in item.value["between"].value)
         if low > high:
-            raise self.fail(item.value["between"], "the window ends before it begins; put the earlier time first")
+            raise self.fail(item.value["between"], "the time range ends before it begins; put the earlier time first")
         return Window(low, high)
 
     def hklm(self, item: Item, text: str) -> KeyPath:
@@ -94,27 +94,25 @@ class Source:
         try:
             key = physical(KeyPath.parse_hklm(text))
         except ValueError:
-            raise self.fail(
-                item, f"{quoted(text)} is no key below HKEY_LOCAL_MACHINE; 'HKLM\\SOFTWARE\\...' would be"
-            ) from None
+            raise self.fail(item, invalid_key(text)) from None
         if not key.names:
-            raise self.fail(item, f"{quoted(text)} is the root itself; 'HKLM\\SOFTWARE\\...' would be a key")
+            raise self.fail(item, f"{quoted(text)} is the registry root; use a key such as 'HKLM\\SOFTWARE\\Contoso'")
         if database.ROOT.covers(key):
-            raise self.fail(item, f"{quoted(text)} is in the cluster database, which the cluster sets up; leave it out")
+            raise self.fail(item, f"{quoted(text)} is in the cluster database, which failsim generates; remove it")
         return key
 
     def value(self, item: Item) -> Value:
         """A value of the registry, its type by how it is written."""
         if isinstance(item.value, str) and _OF_REG_FILE.fullmatch(item.value):
-            right = "a number is a REG_DWORD, {type: REG_BINARY, data: 01 02} has bytes"
-            raise self.fail(item, f"{quoted(item.value)} is how .reg files write it; {right}")
+            right = "write a plain number for REG_DWORD, or {type: REG_BINARY, data: 01 02} for bytes"
+            raise self.fail(item, f"{quoted(item.value)} is .reg file syntax; {right}")
         typed = _WITH_TYPE.fullmatch(item.value) if isinstance(item.value, str) and item.plain else None
         if typed is not None:
-            right = f"{{type: {typed[1].upper()}, data: {typed[2]}}} would be data of that type"
-            raise self.fail(item, f"{quoted(item.value)} is a text; {right}, and quotes keep the text")
+            right = f"write {{type: {typed[1].upper()}, data: {typed[2]}}} to set the type"
+            raise self.fail(item, f"{quoted(item.value)} is ambiguous; {right}, or put it in quotes for a string")
         if item.padded:
-            right = f"'{item.padded}' in quotes is the text, {item.value} the number"
-            raise self.fail(item, f"{item.padded} begins with noughts, which a number does not keep; {right}")
+            right = f"write '{item.padded}' in quotes for a string, or {item.value} for a number"
+            raise self.fail(item, f"{item.padded} has leading zeros; {right}")
         try:
             return Value.from_exact(item.data())
         except ValueError as error:
@@ -127,7 +125,7 @@ class Source:
     def _bytes(self, item: Item, name: str, *, is_input: bool) -> bytes | None:
         parts = PureWindowsPath(name)
         if parts.is_absolute() or parts.drive or parts.root or ".." in parts.parts or not parts.parts:
-            raise self.fail(item, f"file {quoted(name)} is not beside the scenario; name one in its folder")
+            raise self.fail(item, f"file {quoted(name)} must be in the scenario's folder; use a relative path")
         if self.folder is None:
             return None
         try:
@@ -135,9 +133,9 @@ class Source:
             if not path.is_file():
                 return None
             if not path.resolve().is_relative_to(self.folder.resolve()):
-                raise self.fail(item, f"file {quoted(name)} leads out of the scenario's folder; name one in it")
+                raise self.fail(item, f"file {quoted(name)} links outside the scenario's folder; copy the file there")
             if path.stat().st_size > FILE_LIMIT:
-                raise self.fail(item, f"file {quoted(name)} is larger than {FILE_LIMIT >> 20} MiB; take a smaller one")
+                raise self.fail(item, f"file {quoted(name)} is larger than {FILE_LIMIT >> 20} MiB; use a smaller file")
             self.read = True
             if is_input:
                 protect(path, found=True)
@@ -145,7 +143,7 @@ class Source:
         except (OSError, ValueError) as error:
             if isinstance(error, ScenarioError):
                 raise
-            raise self.fail(item, f"file {quoted(name)} cannot be read: {getattr(error, 'strerror', error)}") from None
+            raise self.fail(item, f"cannot read {quoted(name)}: {getattr(error, 'strerror', error)}") from None
 
     def named_in(self, text: str) -> dict[str, bytes]:
         """The files beside it that a script names, or one that this calls, by their names in small letters."""
@@ -181,7 +179,7 @@ class Source:
         """The bytes of a file beside the scenario that has to be there."""
         data = self.beside(item, name)
         if data is None:
-            raise self.fail(item, f"no file {quoted(name)} beside the {self.kind}; put it there")
+            raise self.fail(item, f"file {quoted(name)} not found; put it in the same folder as the {self.kind}")
         return data
 
     def reg_file(self, item: Item, name: str) -> RegFile:
@@ -201,6 +199,16 @@ class Source:
     def remark(self, lines: Iterable[str]) -> None:
         """Say it once, however often the file is read."""
         self.remarks += [line for line in lines if line not in self.remarks]
+
+
+def duplicate(kind: str, name: str) -> str:
+    """The error message for a name that is used twice."""
+    return f"duplicate {kind} {quoted(name)}; names must be unique and are not case-sensitive"
+
+
+def invalid_key(text: str) -> str:
+    """The error message for text that is not a key under HKEY_LOCAL_MACHINE."""
+    return f"invalid registry key {quoted(text)}; expected a path such as 'HKLM\\SOFTWARE\\Contoso'"
 
 
 def _named(folder: Path, names: Sequence[str]) -> Path:
@@ -224,7 +232,7 @@ def alike(name: str, other: str) -> bool:
 class Beside(Source):
     """Where a runbook comes from; a file that it names, by whatever path, is looked for beside it."""
 
-    kind = "runbook"
+    kind = "script"
 
     def beside(self, item: Item, name: str) -> bytes | None:
         return super().beside(item, PureWindowsPath(name).name)

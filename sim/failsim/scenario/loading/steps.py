@@ -71,8 +71,8 @@ class Steps:
         label: str | None = None
         kinds = [name for name in ("do", "script", "fault") if name in item.value]
         if len(kinds) != 1:
-            problem = f"a step has both '{kinds[0]}' and '{kinds[1]}'" if kinds else "a step does nothing"
-            raise self._source.fail(item, f"{problem}; it has 'do' (commands), 'script' or 'fault'")
+            problem = f"the step has both '{kinds[0]}' and '{kinds[1]}'" if kinds else "the step has no action"
+            raise self._source.fail(item, f"{problem}; use exactly one of 'do', 'script' or 'fault'")
         if "script" in item.value:
             self._only(item, "script", ("at", "script", "shell", "on", "pace", "line", *KEYS))
             return Step(act=self._script(item), when=when, place=Place(item.line, item.column))
@@ -88,18 +88,16 @@ class Steps:
         if label_item is not None:
             label = str(label_item.value)
             if label in self.labels:
-                raise self._source.fail(
-                    label_item, f"label {quoted(label)} is used twice; a label names one step's writes"
-                )
+                raise self._source.fail(label_item, f"duplicate label {quoted(label)}; give each step a unique label")
             self.labels[label] = label_item
         return Step(act=act, when=when, label=label, place=Place(item.line, item.column))
 
     def _only(self, item: Item, kind: str, allowed: tuple[str, ...]) -> None:
         for key in item.value:
             if kind == "do" and key == "node":
-                raise self._source.fail(item.keys[key], "'node' is for faults; 'on' says where a command is typed")
+                raise self._source.fail(item.keys[key], "'node' is only for faults; use 'on' for a command's node")
             if key not in allowed:
-                raise self._source.fail(item.keys[key], f"'{key}' does not go with '{kind}'; leave it out")
+                raise self._source.fail(item.keys[key], f"'{key}' cannot be used with '{kind}'; remove it")
 
     def _when(self, item: Item | None, number: int, until: int | None) -> At | After:
         if item is None:
@@ -107,17 +105,17 @@ class Steps:
         ends = [item] if isinstance(item.value, str) else item.value["between"].value
         after = [each for each in ends if each.value.startswith("+")]
         if after and number == 0:
-            problem = f"{quoted(after[0].value)} counts from the step before, and there is none; give a time"
+            problem = f"the first step cannot have a relative time ({quoted(after[0].value)}); remove the '+'"
             raise self._source.fail(after[0], problem)
         if after and after != ends:
-            problem = "only one end of the window counts from the step before; '+' stands at both, or at none"
+            problem = "the time range mixes relative and absolute times; use '+' on both ends or on neither"
             raise self._source.fail(item.value["between"], problem)
         span = self._source.span(item)
         if after:
             return After(span)
         latest = span.high if isinstance(span, Window) else span
         if until is not None and latest > until:
-            raise self._source.fail(item, "the step lies beyond 'until'; it would never happen")
+            raise self._source.fail(item, "the step is later than 'until'; move the step or increase 'until'")
         return At(span)
 
     def _script(self, item: Item) -> Script:
@@ -225,16 +223,16 @@ class Steps:
         """Plain commands, typed `there` if they say so. Raises ScenarioError."""
         do, app, on, view = item.value["do"], item.get("app"), item.get("on"), item.get("view")
         if view is not None and app is None:
-            raise self._source.fail(item.keys["view"], "'view' goes with 'app'; for a command use /reg:32")
+            raise self._source.fail(item.keys["view"], "'view' requires 'app'; for a reg command, use /reg:32")
         commands = [self._command(each, self._names(), 64 if view is None else view.value) for each in lines]
         if app is None:
             node = None if on is None else self._source.known(on, self.plan.nodes, "node")
             return Do(tuple(commands), there or node)
         if there is not None:
-            raise self._source.fail(do, "an application writes where it runs; leave out the other node")
+            raise self._source.fail(do, "an 'app' step runs on the resource's owner node; remove the node name")
         if on is not None:
             raise self._source.fail(
-                item.keys["on"], "'on' does not go with 'app': an application is where its resource is; leave it out"
+                item.keys["on"], "'on' cannot be used with 'app', which runs on the resource's owner node; remove it"
             )
         resource = self._source.known(app, self.resources, "resource")
         for command, each in zip(commands, lines, strict=True):
@@ -243,10 +241,10 @@ class Steps:
                 target is None and not isinstance(command.request, ImportFile)
             ):
                 raise self._source.fail(
-                    each, "an application changes its own registry only; use reg or a registry cmdlet"
+                    each, "an 'app' step can only change the registry; use reg or a registry cmdlet"
                 )
             if target is not None and target.node is not None:
-                raise self._source.fail(each, "an application writes where it runs; leave out the node")
+                raise self._source.fail(each, "an 'app' step cannot write to another node; remove the node name")
         return App(resource, tuple(commands))
 
     def _names(self) -> Names:
@@ -267,7 +265,8 @@ class Steps:
             confirm = _CONFIRM.match(item.value, error.offset) if error.code is Code.UNKNOWN_PARAMETER else None
             if confirm is not None and self._stored:
                 place = ":".join(map(str, item.place(error.offset)))
-                self._source.remark([f"{self._source.file}:{place}: -Confirm is ignored; this cmdlet does not have it"])
+                note = "-Confirm is ignored; the cmdlet has no such parameter"
+                self._source.remark([f"{self._source.file}:{place}: {note}"])
                 without = _part(item, 0, text=item.value[: confirm.start()] + item.value[confirm.end() :])
                 return replace(self._command(without, names, view), text=item.value)
             kind = _MoreThanPlainError if isinstance(error, MoreError) else ScenarioError
@@ -294,12 +293,12 @@ class Steps:
                 return None
             data = self._source.beside(item, name)
             if data is None:
-                right = "put it there, or 'reg save' it in an earlier step"
-                raise self._source.fail(item, f"no file {quoted(name)} beside the {self._source.kind}; {right}")
+                right = f"put it in the same folder as the {self._source.kind}, or create it first with 'reg save'"
+                raise self._source.fail(item, f"file {quoted(name)} not found; {right}")
             try:
                 return read_hive(data)
             except HiveError as error:
-                problem = f"file {quoted(name)} is no hive that can be read: {error}; 'reg save' writes one"
+                problem = f"cannot read {quoted(name)} as a hive: {error}"
                 raise self._source.fail(item, problem) from None
 
         return Files(reg, tree)
@@ -315,7 +314,7 @@ class Steps:
         """One entry of `may:`."""
         most = item.get("at_most")
         if ("do" in item.value) == ("fault" in item.value):
-            raise self._source.fail(item, "an entry of 'may' has either 'fault' or 'do' (a command to the cluster)")
+            raise self._source.fail(item, "invalid entry in 'may'; use exactly one of 'fault' or 'do'")
         if "do" in item.value:
             self._only(item, "do", ("do", "on", "at_most"))
             act: Fault | Do = self._typed_meanwhile(item)
@@ -334,7 +333,7 @@ class Steps:
         if not isinstance(act, Do) or any(
             isinstance(each.request, RegistryRequest | SetParameters) for each in act.commands
         ):
-            problem = "'may' takes commands to the cluster; what is written at any time is a step with a window"
+            problem = "'may' accepts only cluster operations; for a write, use a step with 'at: {between: [...]}'"
             raise self._source.fail(item.value["do"], problem)
         return act
 
