@@ -51,7 +51,7 @@ def dropped(seed: int) -> str:
     ticket = draw.choice(TICKETS)
     cluster, lines = cluster_of(ticket.cluster), ticket.text.split("\n")
     talk = taken_for_talk(failsim.runbook(ticket.file, cluster, text=ticket.text, on=ticket.on))
-    plan = min((line - 1 for line, said in talk.items() if "for another case" in said), default=len(lines))
+    plan = min((line - 1 for line, said in talk.items() if "[contingency step: skipped]" in said), default=len(lines))
     command = draw.choice(COMMANDS).replace("NODE", cluster.cluster.nodes[-1])
     at = draw.randint(0, len(lines))
     wrapping = WRAPPINGS[seed % len(WRAPPINGS)]

@@ -94,7 +94,7 @@ def imported(cluster: Cluster, folder: str) -> Imported:
     notes += [f"Not collected: {each}." for each in cluster.missed]
     notes += [f"{each}. The conflicting values are treated as unknown." for each in cluster.conflicts()]
     document: dict[str, Any] = {
-        "scenario": f"{cluster.name or 'The cluster'} (collected cluster)",
+        "scenario": f"{cluster.name or 'The cluster'} as it was collected",
         "cluster": {
             **({"name": cluster.name} if cluster.name else {}),
             **_generation(cluster),
