@@ -295,11 +295,11 @@ WRONG = [
     (("runbook", TIDY), "Missing option '--cluster'"),
     (("runbook", "tidy-chnge.txt", "--cluster", EDIT), "file not found"),
     (("runbook", ".", "--cluster", EDIT), "expected a file, found a folder"),
-    (("runbook", EDIT, "--cluster", EDIT), "is a scenario, which 'failsim run' runs; a runbook is a text of commands"),
+    (("runbook", EDIT, "--cluster", EDIT), "is a scenario, not a script or ticket; use 'failsim run'"),
     (("runbook", TIDY, "--cluster", "no-such.yaml"), "file not found"),
     (("runbook", TIDY, "--cluster", EDIT, "--on", "NODE3"), "--on 'NODE3': no such node; did you mean 'NODE"),
     (("runbook", TIDY, "--cluster", EDIT, "--pace", "10"), "--pace '10': add a unit, such as 10s or 10min"),
-    (("runbook", TIDY, "--cluster", EDIT, "--pace", "10s-5s"), "the window ends before it begins"),
+    (("runbook", TIDY, "--cluster", EDIT, "--pace", "10s-5s"), "the range ends before it starts"),
     (("runbook", TIDY, "--cluster", EDIT, "--seed", "1", "--check"), "exclude each other"),
     (("runbook", TIDY, "--cluster", EDIT, "--jobs", "1"), "go with --check"),
 ]
@@ -424,7 +424,7 @@ def test_a_run_whose_time_stands_still_ends(
     )
     status, _, error = called(capsys, "run", str(scenario))
     assert status == 2
-    assert ": time stands still at 25s: " in error  # where LooksAlive finds it dead
+    assert ": the simulation is stuck at 25s " in error  # where LooksAlive finds it dead
     assert len(error.splitlines()) == 1
 
 

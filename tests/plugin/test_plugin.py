@@ -269,7 +269,7 @@ def test_the_fixture_names_a_file_that_is_not_there(project: Project) -> None:
     project.write("test_it.py", "def test_it(failsim):\n    failsim.run('nowhere.yaml')\n")
     result = project.run()
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["E*ScenarioError: nowhere.yaml:*no such file*"])
+    result.stdout.fnmatch_lines(["E*ScenarioError: nowhere.yaml:*file not found*"])
 
 
 OPEN = """scenario: An edit, and a crash at some time

@@ -51,19 +51,20 @@ def test_what_reg_exe_takes_is_taken_without_a_word(line: str, value: Value) -> 
     assert imported(KEY + line + B).remarks == ()
 
 
+NO_ENTRY = 'line skipped: expected [key], "name"=data, @=data or a comment, found'
 PASSED_OVER = [
     ('"A"="open', "4:5: line skipped: the string is not closed"),
     ('"A"="a" # no comment', "4:9: line skipped: unexpected '# no comment' after the data"),
-    ("'A'='a'", "4:1: passed over: \"'A'='a'\" begins neither"),
+    ("'A'='a'", f"4:1: {NO_ENTRY} \"'A'='a'\""),
     ('"A"=dword:xyz', "4:11: line skipped: expected hex digits after 'dword:'"),
-    ('"A"=dword:000000001', "4:11: passed over: dword:000000001 does not fit"),
-    ('"A"=dword:0x50', "4:12: passed over"),
-    ('"A"=hex:01,zz', "4:12: passed over"),
+    ('"A"=dword:000000001', "4:11: line skipped: dword:000000001 is longer than 32 bits"),
+    ('"A"=dword:0x50', "4:12: line skipped"),
+    ('"A"=hex:01,zz', "4:12: line skipped"),
     ('"A"=hex:01\\\n  02', "4:11: line skipped: missing comma"),
     ('"A"=5', "4:5: line skipped: invalid data '5'"),
-    ("A=5", "4:1: passed over: 'A=5' begins neither"),
-    ('"A"', "4:4: passed over: = is missing"),
-    ("-[HKEY_LOCAL_MACHINE\\K]", "4:1: passed over: '-[HKEY_LOCAL_MACHINE"),
+    ("A=5", f"4:1: {NO_ENTRY} 'A=5'"),
+    ('"A"', "4:4: line skipped: missing '='"),
+    ("-[HKEY_LOCAL_MACHINE\\K]", f"4:1: {NO_ENTRY} '-[HKEY_LOCAL_MACHINE"),
     ("[HKEY_LOCAL_MACHINE\\Open", "4:25: line skipped: missing ']' after the key name; the values that follow"),
     ("[ HKEY_LOCAL_MACHINE\\Blank]", "4:2: line skipped: unexpected space before the key name; the values that follow"),
 ]

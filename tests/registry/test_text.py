@@ -43,7 +43,7 @@ def test_the_code_page_can_be_named() -> None:
     ("data", "told"),
     [
         ("Grüße\nä".encode()[:-1], "2:1: byte 0xc3 is not valid UTF-8; the file may be truncated"),
-        ("ab\nc".encode("utf-16")[:-1], "2:1: the byte 63 does not belong to UTF-16-LE text"),
+        ("ab\nc".encode("utf-16")[:-1], "2:1: byte 0x63 is not valid UTF-16-LE"),
         (b"\x7fELF\1\1\0\0\0\0", "1:1: expected a text file, found binary data"),
     ],
 )

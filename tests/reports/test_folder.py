@@ -102,7 +102,7 @@ def test_nothing_is_half_written(tmp_path: Path) -> None:
 WRONG = [
     (("report", str(EDIT)), "Missing option '--out'"),
     (("report", "--out", "x"), "Missing argument"),
-    (("report", "no-such.yaml", "--out", "x"), "no such file"),
+    (("report", "no-such.yaml", "--out", "x"), "file not found"),
     (("report", str(EDIT), *PLAIN, "--out", str(EDIT)), "cannot be written"),
     (("report", str(EDIT), *PLAIN, "--out", str(EDIT / "x")), "name a folder that can be made"),
     (("report", str(EDIT), "--form", "pdf", "--out", "x"), "'pdf' is not one of"),

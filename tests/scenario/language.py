@@ -349,7 +349,7 @@ NET = [
     Row("sc query Spool", "1  STOPPED", before=("sc stop Spool",)),
     Row("@NODE2 sc query clussvc", "4  RUNNING"),
     Row("sc config Spool start= disabled"),
-    refused("sc config Spool start= never", "known: 'boot'"),
+    refused("sc config Spool start= never", "expected one of: 'boot'"),
     refused("sc delete Spool", "documented and not modelled"),
     Row("net stop Spool", "The Spool service was stopped successfully."),
     Row("net start Spool", "The Spool service was started successfully.", before=(OFF,)),

@@ -159,7 +159,7 @@ CASES = [
     Malformed("depends on nobody", "Other: {}", "Other: {depends_on: [Spoler]}", 11, 30, "did you mean 'Spooler'?"),
     Malformed("depends on itself", "Other: {}", "Other: {depends_on: [Other]}", 11, 9, "circular dependency"),
     Malformed("unknown property", "ServiceName: Spool", "ServiceNam: Spool", 10, 24, "did you mean 'ServiceName'?"),
-    Malformed("a property out of range", "ServiceName: Spool", "RestartAction: 7", 10, 39, "'RestartAction' must be from 0 to 2"),
+    Malformed("a property out of range", "ServiceName: Spool", "RestartAction: 7", 10, 39, "'RestartAction' is 7; it must be from 0 to 2"),
     Malformed("a node's registry twice", "steps:\n", "  NODE2: {HKLM\\SOFTWARE\\X: {A: 1}}\n  node2: {HKLM\\SOFTWARE\\X: {A: 2}}\nsteps:\n", 18, 3, "duplicate node 'node2'"),
     Malformed("a value twice but for its case", "Port: 80\n", "Port: 80\n      port: 81\n", 17, 7, "not case-sensitive"),
     Malformed("a property of the wrong type", "ServiceName: Spool", "RestartAction: never", 10, 39, "must be a number"),

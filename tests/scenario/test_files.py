@@ -59,12 +59,12 @@ def test_a_hive_without_a_key_is_taken_for_the_only_one_with_a_checkpoint_and_sa
     ("registry", "told"),
     [
         ("{all: {file: {app.reg: 'HKLM\\X'}}}", "is not a hive, so it takes no key"),
-        ("{all: {file: {app.hiv: 'X'}}}", "no key below HKEY_LOCAL_MACHINE"),
+        ("{all: {file: {app.hiv: 'X'}}}", "invalid registry key 'X'"),
         ("{all: {file: {app.hiv: 5}}}", "'app.hiv' needs a key path"),
         ("{all: {file: [none.reg]}}", "file 'none.reg' not found"),
         ("{all: {file: [5]}}", "an entry of 'file' is 5; expected"),
         ("{all: {'HKLM\\SOFTWARE\\Contoso\\App': {Site: 0042}}}", "'0042' in quotes for a string, or 42 for a number"),
-        ("{all: {'HKLM\\SOFTWARE\\Contoso\\App': {Port: REG_DWORD 80}}}", "{type: REG_DWORD, data: 80} would be"),
+        ("{all: {'HKLM\\SOFTWARE\\Contoso\\App': {Port: REG_DWORD 80}}}", "write {type: REG_DWORD, data: 80}"),
     ],
 )
 def test_what_cannot_be_taken_is_one_line(folder: Path, registry: str, told: str) -> None:

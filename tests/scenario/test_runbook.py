@@ -136,7 +136,7 @@ MISTAKES = {
     "\n[NODE7]: PS C:\\> exit": "x.txt:2:2: unknown node 'NODE7'; did you mean 'NODE",
     f"Invoke-Command NODE1,NODE3 {{ {PORT} }}": "x.txt:1:22: unknown node 'NODE3'",
     "Enter-PSSession NODE3": "x.txt:1:17: unknown node 'NODE3'",
-    r"reg import \\files\changes\port.reg": r"x.txt:1:1: no file '\\files\changes\port.reg' beside the runbook",
+    r"reg import \\files\changes\port.reg": r"x.txt:1:1: file '\\files\changes\port.reg' not found",
     "": "x.txt:1:1: the file is empty; ",
     "rem nothing": "x.txt:1:1: has no command; ",
 }

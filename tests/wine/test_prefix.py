@@ -30,7 +30,7 @@ def test_a_power_loss_takes_what_was_not_written_to_the_prefix(machine: Prefix) 
         assert machine.server() is None
         assert not machine.lose_power()
         assert not agent.alive
-        with pytest.raises(WineError, match="is gone"):
+        with pytest.raises(WineError, match="has exited"):
             agent.enumerate_keys(KEY)
         assert machine.start_agent().enumerate_keys(KEY) == ("kept",)
 

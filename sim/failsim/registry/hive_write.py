@@ -189,7 +189,7 @@ class _Writer:
         for name, child in children:
             data, latin, units = _stored(name)
             if units > hive.KEY_NAME_LIMIT:
-                raise ValueError(f"the key name {name!r} has {units} characters; the limit is {hive.KEY_NAME_LIMIT}")
+                raise ValueError(f"a key name has {units} characters; the limit is {hive.KEY_NAME_LIMIT}: {name!r}")
             cell = self._node(data)
             flags = hive.KEY_COMP_NAME if latin else 0
             below.append((child, cell, own, flags, len(data), depth + 1))

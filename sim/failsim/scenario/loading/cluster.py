@@ -238,9 +238,9 @@ def _prop(source: Source, item: Item, name: str, value: Item, known: dict[str, s
         raise source.fail(place, f"unknown property {quoted(name)}{nearest(name, known)}")
     if isinstance(value.value, int) != (known[name] == "number"):
         wanted = "a number" if known[name] == "number" else "a string"
-        raise source.fail(value, f"property '{name}' must be {wanted}, not {quoted(value.value)}")
+        raise source.fail(value, f"property '{name}' is {quoted(value.value)}; it must be {wanted}")
     if name in database.LIMITS and not 0 <= value.value <= database.LIMITS[name]:
-        raise source.fail(value, f"property '{name}' must be from 0 to {database.LIMITS[name]}, not {value.value}")
+        raise source.fail(value, f"property '{name}' is {value.value}; it must be from 0 to {database.LIMITS[name]}")
     return source.value(value)
 
 
