@@ -17,11 +17,11 @@ if TYPE_CHECKING:
 
     from failsim.judge.verdict import Verdict
 
-INTERRUPTED = "failsim: interrupted: nothing is complete; the same call begins anew"
+INTERRUPTED = "failsim: interrupted: there is no result; run the command again to start over"
 """What is said of a command that has nothing of its own to say."""
 
 
-NO_MEMORY = "failsim: there is too little memory for this; take a smaller input, or a machine that has more"
+NO_MEMORY = "failsim: out of memory; use a smaller input, or a computer with more memory"
 
 PIPE_CLOSED = 128 + 13
 """What a shell says of a program that SIGPIPE ended: neither that expectations hold nor that one fails."""
@@ -55,7 +55,7 @@ class Ending(click.Group):
             fail(NO_MEMORY)
         except OSError as error:
             _write_nowhere()
-            fail(f"failsim: standard output cannot be written: {error.strerror}; name a place with room for it")
+            fail(f"failsim: standard output cannot be written: {error.strerror}; redirect it to another location")
         sys.exit(status if isinstance(status, int) else 0)
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
@@ -120,7 +120,7 @@ def status(verdicts: Sequence[Verdict]) -> int:
     """
     for verdict in verdicts:
         if verdict.diverged is not None:
-            note(f"{verdict.file or verdict.begin.scenario}: diverged: {verdict.diverged}")
+            note(f"{verdict.file or verdict.begin.scenario}: the replay diverged: {verdict.diverged}")
     if any(verdict.diverged is not None for verdict in verdicts):
         return 3
     return status_of(*(verdict.passed for verdict in verdicts))

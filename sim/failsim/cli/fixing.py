@@ -6,21 +6,24 @@ import difflib
 import os
 import re
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
-from failsim.cli.ending import fail, note, status, status_of
+from failsim.cli.ending import fail, note, status_of
 from failsim.cli.output import write
 from failsim.cli.procedure_input import read_procedure
 from failsim.explore.check import Check
 from failsim.explore.corrected import Correction, correction, shell_of
+from failsim.judge.conditions import OwnerCondition
 from failsim.judge.doubts import of_another_cluster
 from failsim.judge.verdict import Verdict
 from failsim.protection import check_output
 from failsim.report.findings import NOT_REACHED, NOT_RUN, WARNING, as_lines, findings, notes
+from failsim.report.result import check_summary, procedure_summary
+from failsim.report.summary import WORDS
 from failsim.report.talk import talk_as_lines, without
 from failsim.scenario.document import one_line
 from failsim.scenario.model import Scenario
@@ -29,7 +32,7 @@ from failsim.scenario.scripted import taken_for_talk
 from failsim.text import WESTERN
 
 _SIGNS = {"cmd": "@rem", "powershell": "#", "prose": "//"}
-_MARKED = re.compile(r"\A(?:@rem|#|//) NOT (?:CORRECTED|DECIDED|PROVED)\b.*\n")
+_MARKED = re.compile(r"\A(?:@rem|#|//) NOT (?:CORRECTED|VERIFIED|DECIDED|PROVED)\b.*\n")
 """The first line of a text that is no correction."""
 _SIGNED = re.compile(r"^# SIG # Begin signature block", re.MULTILINE)
 
@@ -37,9 +40,9 @@ _SIGNED = re.compile(r"^# SIG # Begin signature block", re.MULTILINE)
 def fix_options(command: Callable[..., int]) -> Callable[..., int]:
     """Add --fix, --out and --diff to a command, which receives them as `fixes`, `fix_out` and `diff`."""
     for option in (
-        click.option("--diff", is_flag=True, help="With --fix: print a unified diff instead of the corrected text."),
-        click.option("--out", "fix_out", metavar="FILE", help="With --fix: write the corrected text to this file."),
-        click.option("--fix", "fixes", is_flag=True, help="Print the corrected text, tried; with --check, proved."),
+        click.option("--diff", is_flag=True, help="With --fix: print a unified diff instead of the corrected script."),
+        click.option("--out", "fix_out", metavar="FILE", help="With --fix: write the corrected script to FILE."),
+        click.option("--fix", "fixes", is_flag=True, help="Print a corrected script, after checking it too."),
     ):
         command = option(command)
     return command
@@ -52,6 +55,7 @@ def fix(
     policy: Policy | None,
     explored: Callable[[str], Check] | None,
     *,
+    owners: Callable[[str], Sequence[OwnerCondition]],
     code_page: int = WESTERN,
     out: str | None = None,
     diff: bool = False,
@@ -59,7 +63,7 @@ def fix(
     """Print the corrected text, encoded as the input is, and return the exit code.
 
     If the text still fails or is inconclusive, its first line says so. `rehearse` builds the scenario of a text.
-    `explored` checks every schedule of a text, if it is to be proved.
+    `explored` checks every schedule of a text, if it is to be proved. `owners` finds the owners that its pass needs.
     """
     data = read_procedure(file)[1] if text is None else text
     saved = read_saved(data, file, code_page)
@@ -68,13 +72,15 @@ def fix(
         check_output(Path(out))  # before the search, which can take long
     result = correction(given, rehearse, policy)
     made, verdict = result.text, result.verdict
-    said, ending, told = _left(verdict), status([verdict]), list[str]()
+    said, passed, told = _left(verdict), verdict.passed, list[str]()
+    conditions = owners(made) if passed else ()
+    summary = procedure_summary(verdict, conditions)
     if explored is not None and not said:
         checked = explored(made)
-        told = [f"not proved: {line}" for line in checked.failures or checked.left]
-        ending, said = status_of(checked.passed), "" if checked.passed else "NOT PROVED"
-        if checked.passed:
-            told = [f"proved: it loses nothing, in any of {checked.schedules:,} schedules"]
+        told = [f"{file}: --check: {line}" for line in checked.failures or checked.left]
+        shown = api.replay(checked.counterexample, checked.scenario) if checked.counterexample else verdict
+        passed, summary = checked.passed, check_summary(checked, {}, shown, conditions)
+        said = "" if passed else "NOT VERIFIED: --check did not pass, so a change may still be lost"
     if said:
         made = f"{_SIGNS[shell_of(rehearse(made))]} {said}\n{made}"
         verdict = api.run(rehearse(made), policy=policy)  # whose lines are those of the text as it is printed
@@ -89,7 +95,8 @@ def fix(
     for other in dict.fromkeys(of_another_cluster(verdict.begin, key) for key in keys):
         if other is not None:  # to protect it here may be worse than to lose it
             note(f"{file}: {other}")
-    return ending
+    note(f"{WORDS[passed]}: {'with the fix, ' * (result.text != given)}{summary}")
+    return status_of(passed)
 
 
 def _deliver(file: str, data: bytes, saved: Saved, made: str, out: str | None, *, diff: bool) -> None:
@@ -98,7 +105,7 @@ def _deliver(file: str, data: bytes, saved: Saved, made: str, out: str | None, *
         encoded = data if made == saved.text and not saved.is_mail else saved.encode(made)
     except UnicodeEncodeError as error:
         character = error.object[error.start]
-        fail(f"{file}: the fix needs the character {character!r}, which the file's encoding lacks; save it as UTF-8")
+        fail(f"{file}: the fix needs the character {character!r}, which its encoding cannot store; save it as UTF-8")
     if out is not None:
         write(out, encoded)
     if diff:
@@ -135,13 +142,13 @@ def _summary(result: Correction, saved: Saved, made: str) -> Iterator[str]:
     if result.refusal:
         yield f"no safe fix: {result.refusal}"
     elif result.verdict.passed and made == saved.text:
-        yield "no fix is needed; the text is unchanged"
+        yield "no fix is needed; the procedure is unchanged"
     if made != saved.text and _SIGNED.search(saved.text):
         yield "the change invalidates the script's signature; sign it again with Set-AuthenticodeSignature"
     if saved.needs_mark(made):
         yield "added a UTF-8 byte order mark, because the fix contains characters that are not ASCII"
     if saved.is_mail:
-        yield "the output is the mail's decoded text in UTF-8, not a mail"
+        yield "the output is the decoded text of the email in UTF-8, not an email file"
 
 
 def _left(verdict: Verdict) -> str:
@@ -152,5 +159,5 @@ def _left(verdict: Verdict) -> str:
     numbers = sorted({each.location.main_line + 1 for each in findings(verdict) if each.rule not in ignored})
     lines = f"line{'s' * (len(numbers) > 1)} {', '.join(map(str, numbers))}"
     if verdict.passed is False:
-        return f"NOT CORRECTED, do not use it: {lines} would still be undone, or fail"
-    return f"NOT DECIDED: what {lines} would do is not known, so something may still be lost"
+        return f"NOT CORRECTED, do not use it: {lines} would still fail or be reverted"
+    return f"NOT VERIFIED: {lines} could not be analyzed, so a change may still be lost"

@@ -12,14 +12,12 @@ from typing import Any, BinaryIO
 
 import click
 from failsim.cli.ending import fail, note
-from failsim.explore import openings
 from failsim.history.lines import to_lines
 from failsim.judge.verdict import Verdict
 from failsim.protection import check_output
 from failsim.report import folder, question
-from failsim.report.story import in_a_line
-from failsim.report.terminal import console, say, show, signs
-from failsim.scenario.model import Scenario
+from failsim.report.scenario_result import show
+from failsim.report.terminal import console
 
 FORMS = tuple(each.value for each in folder.Form)
 
@@ -30,9 +28,9 @@ def print_json(documents: Sequence[Mapping[str, Any]]) -> None:
     click.echo(json.dumps(document, indent=2))
 
 
-def print_verdict(verdict: Verdict) -> None:
+def print_verdict(verdict: Verdict, *, verbose: bool = False) -> None:
     """All that is to be said of one run."""
-    show(verdict, console())
+    show(verdict, console(), verbose=verbose)
 
 
 def ask(verdict: Verdict) -> bool:
@@ -40,49 +38,8 @@ def ask(verdict: Verdict) -> bool:
     question.ask(verdict, console())
     if not (sys.stdin and sys.stdin.isatty() and sys.stdout.isatty()):
         return False
-    click.prompt("Enter shows it", default="", show_default=False, prompt_suffix="", hide_input=True)
+    click.prompt("Press Enter to see the answer.", default="", show_default=False, prompt_suffix="", hide_input=True)
     return True
-
-
-def print_line(verdict: Verdict) -> None:
-    """One of several: what holds, and what does not."""
-    out = console()
-    sign = signs(out)
-    mark, style = (sign["ok"], "green") if verdict.passed else (sign["bad"], "bold red")
-    say(out, f"{mark} {verdict.file}: {verdict.begin.scenario}", style=style, hang=2)
-    if not verdict.begin.expect.stated:
-        say(out, f"nothing was expected: {in_a_line(verdict)}", indent=4, style="yellow")
-    for failure in (*verdict.failures, *verdict.undecided):
-        say(out, failure, indent=4, style="red")
-
-
-def print_tally(verdicts: Sequence[Verdict]) -> None:
-    """How many there were, after the last of them."""
-    failed = sum(verdict.passed is False for verdict in verdicts)
-    undecided = sum(verdict.passed is None for verdict in verdicts)
-    style = "bold red" if failed or undecided else "bold green"
-    say(
-        console(),
-        f"{len(verdicts)} scenarios, {failed} failed" + f", {undecided} not decided" * bool(undecided),
-        style=style,
-    )
-
-
-def print_openings(scenarios: Sequence[Scenario]) -> None:
-    """That one run is one schedule, where a scenario has more."""
-    found = [scenario.file for scenario in scenarios if openings.told(scenario)]
-    if found and len(scenarios) == 1:
-        say(
-            console(),
-            f"One schedule was run; 'failsim check {found[0]}' explores all that it leaves open.",
-            style="dim",
-        )
-    elif found:
-        say(
-            console(),
-            f"{len(found)} of them leave times or faults open, and one schedule of each was run.",
-            style="dim",
-        )
 
 
 def write_reports(name: str, verdicts: Sequence[Verdict], asked: Sequence[str]) -> list[Path]:
@@ -91,7 +48,7 @@ def write_reports(name: str, verdicts: Sequence[Verdict], asked: Sequence[str]) 
     if folder.Form.FIGURE in forms and not folder.can_draw():
         if asked:
             fail(f"failsim: {folder.MISSING}")
-        note(f"failsim: no figures: {folder.MISSING}")
+        note(f"failsim: figures were skipped: {folder.MISSING}")
         forms.remove(folder.Form.FIGURE)
     reports = folder.files(verdicts, forms)
     for report in reports:
@@ -99,7 +56,7 @@ def write_reports(name: str, verdicts: Sequence[Verdict], asked: Sequence[str]) 
     try:
         return folder.write(Path(name), reports)
     except OSError as error:
-        fail(f"{error.filename or name}: cannot be written: {error.strerror}; name a folder that can be made")
+        fail(f"{error.filename or name}: cannot be written: {error.strerror}; choose another folder")
 
 
 def write_history(name: str, verdict: Verdict) -> None:
@@ -141,4 +98,4 @@ def writing(name: str) -> Iterator[BinaryIO]:
     except BrokenPipeError:
         raise
     except OSError as error:
-        fail(f"{name}: cannot be written: {error.strerror}; name a file in a folder that is there")
+        fail(f"{name}: cannot be written: {error.strerror}; choose a file in an existing, writable folder")

@@ -21,12 +21,12 @@ def read_procedure(file: str) -> tuple[str, bytes]:
         except ScenarioError as error:
             fail(str(error))
     if sys.stdin is None:
-        fail(f"{STDIN}: standard input is closed; pipe the procedure in, or name a file")
+        fail(f"{STDIN}: standard input is closed; pipe in the procedure, or pass a file name")
     protect(sys.stdin)
     try:
         data = sys.stdin.buffer.read(SIZE_LIMIT + 1)
     except OSError as error:
-        fail(f"{STDIN}: cannot be read ({error.strerror}); pipe the procedure in, or name a file")
+        fail(f"{STDIN}: cannot be read ({error.strerror}); pipe in the procedure, or pass a file name")
     if len(data) > SIZE_LIMIT:
         fail(f"{STDIN}: the input is larger than the limit of {SIZE_LIMIT >> 20} MiB; split the procedure")
     return STDIN, data

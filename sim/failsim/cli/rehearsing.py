@@ -5,9 +5,10 @@ from __future__ import annotations
 import json
 import re
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from functools import partial
+from dataclasses import replace
+from functools import cache, partial
 from typing import Any
 
 import click
@@ -27,14 +28,13 @@ from failsim.explore.disturbances import disturbed as disturbances
 from failsim.explore.owners import Owners, other_owners
 from failsim.explore.search import AT_MOST
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.result import exit_code
+from failsim.judge.result import combined, exit_code
 from failsim.judge.verdict import Verdict
-from failsim.report.check import show_check, show_disturbed
 from failsim.report.findings import Finding, as_lines, as_sarif, findings, notes, of_schedules
 from failsim.report.page.procedure import procedure_page
-from failsim.report.runbook import show_recommendation, show_runbook, without_advice
-from failsim.report.talk import Talk, show_talk, talk_as_json, talk_as_lines, without
-from failsim.report.terminal import console, show_conditions
+from failsim.report.runbook import Context, show_checked, show_runbook
+from failsim.report.talk import Talk, talk_as_json, talk_as_lines, without
+from failsim.report.terminal import console
 from failsim.scenario.document import ScenarioError
 from failsim.scenario.model import Scenario
 from failsim.scenario.scripted import is_script, taken_for_talk
@@ -47,7 +47,7 @@ PACE, PACES = "30s", "5s-10min"
 TRIALS, TRIAL_LINES = (12, 60), 800
 """A plain call tries 12 to 60 versions of a failing procedure, about this many lines in all. `--fix` tries more."""
 
-SEARCH_FURTHER = "No fix was found quickly. Run with --fix for a full search."
+SEARCH_FURTHER = "A quick search found no fix. Add --fix for a full search."
 
 
 class _WithScriptArguments(click.Command):
@@ -86,22 +86,24 @@ def _variables(_context: click.Context, _option: click.Parameter, given: tuple[s
 @click.command(
     cls=_WithScriptArguments,
     epilog=options.examples(
-        ("failsim runbook change.txt --cluster my.yaml", "as you would type it"),
-        ("failsim runbook change.txt --cluster my.yaml --check", "however slowly"),
-        ("failsim runbook change.txt --cluster cluster-NODE1", "on a real one"),
-        ("failsim runbook - --cluster my.yaml", "what you paste"),
-        ("failsim runbook set.ps1 --cluster my.yaml -- -Port 80", "with arguments"),
+        ("failsim runbook change.txt --cluster my.yaml", "check a procedure"),
+        ("failsim runbook change.txt --cluster my.yaml --check", "try every timing"),
+        ("failsim runbook change.txt --cluster cluster-NODE1", "use a collected cluster"),
+        ("failsim runbook - --cluster my.yaml", "read standard input"),
+        ("failsim runbook set.ps1 --cluster my.yaml -- -Port 80", "pass script arguments"),
     ),
 )
 @click.argument("file")
 @click.option(
-    "--cluster", metavar="CLUSTER", required=True, help="A scenario, or a collected cluster ('failsim collector')."
+    "--cluster", metavar="CLUSTER", required=True, help="Cluster file (YAML), or a folder from 'failsim collector'."
 )
-@click.option("--on", metavar="NODE", help="Where it is typed, unless the text says; by default as in a scenario.")
+@click.option("--on", metavar="NODE", help="Node to run on, unless the procedure names one.")
 @click.option(
-    "--pace", metavar="TIME", help=f"From line to line: {PACE}, or with --check any time within {PACES}, if not given."
+    "--pace",
+    metavar="TIME",
+    help=f"Time between lines (default: none in a script; otherwise {PACE}, or {PACES} with --check).",
 )
-@click.option("--call", metavar="COMMAND", help="Run this after a .ps1 or .psm1 has defined its functions.")
+@click.option("--call", metavar="COMMAND", help="Run COMMAND after a .ps1 or .psm1 has defined its functions.")
 @click.option(
     "--env", metavar="NAME=VALUE", multiple=True, callback=_variables, help="Set an environment variable. Repeatable."
 )
@@ -109,24 +111,28 @@ def _variables(_context: click.Context, _option: click.Parameter, given: tuple[s
     "--harmless",
     metavar="COMMAND",
     multiple=True,
-    help="Assume that this unsupported command changes no registry, service or cluster. Repeatable.",
+    help="Assume that an unsupported command does not change the registry, a service or the cluster. Repeatable.",
 )
-@click.option("--any-owner", is_flag=True, help="Fail unless it passes whichever node owns the roles that it touches.")
-@click.option("--check", "every", is_flag=True, help="Explore every schedule, as 'failsim check' does.")
+@click.option("--any-owner", is_flag=True, help="Require a pass with every possible owner node of the affected roles.")
+@click.option("--check", "every", is_flag=True, help="Check every possible timing instead of one.")
 @click.option(
     "--disturbed",
     is_flag=True,
-    help="With --check: also where a node or a service fails, or somebody moves a group.",
+    help="With --check: also simulate a node failure, restart, resource failure or role move at any point.",
 )
-@click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="With --check: so many; by default 100000.")
+@click.option(
+    "--at-most", type=click.IntRange(min=1), metavar="N", help="With --check: stop after N timings (default: 100000)."
+)
 @options.within
 @options.jobs_searching
 @options.seed
 @options.policy
 @options.profile
-@click.option("--scenario", "out", metavar="FILE", help="Write it there as a scenario, for all the other commands.")
-@click.option("--page", metavar="FILE", help="Write a web page of it there, for whoever approves the change.")
+@click.option("--scenario", "out", metavar="FILE", help="Save the procedure and cluster as a scenario file.")
+@click.option("--page", metavar="FILE", help="Write an HTML report for the person who approves the change.")
 @fix_options
+@click.option("--timeline", is_flag=True, help="Also show the timeline of commands and cluster events.")
+@click.option("--verbose", is_flag=True, help="List every change, and print the replay token of a failure.")
 @click.option("--format", "form", type=click.Choice(["lines", "sarif"]), help="Print findings for editors and CI.")
 @options.as_json
 def runbook(
@@ -152,38 +158,25 @@ def runbook(
     fixes: bool,
     fix_out: str | None,
     diff: bool,
+    timeline: bool,
+    verbose: bool,
     form: str | None,
     as_json: bool,
 ) -> int:
-    """Type a text of commands on a cluster, line by line: does every change survive the next failover?
+    """Check whether a script's registry changes survive a failover.
 
-    FILE is a change procedure as you would type it, or paste it from a ticket or a terminal: reg, cluster, net and
-    cmdlets, for cmd.exe or PowerShell; '-' reads standard input. 'timeout', 'Start-Sleep' and 'Enter-PSSession' are
-    understood, prompts and remarks passed over. After the last line the node that hosts what was changed loses power.
+    FILE is a PowerShell script, a batch file, a list of commands or a change ticket; '-' reads standard input. Nothing
+    runs on your computer or cluster: failsim simulates the commands, and then a power loss on the owner node.
 
-    ARGUMENTS, after '--', are passed to the script. To skip one unsupported line, put the comment 'failsim: harmless'
-    on or above it.
+    ARGUMENTS after '--' are passed to the script. To skip one unsupported line, put the comment 'failsim: harmless'
+    on or above it. If CLUSTER is a scenario, its 'steps' and 'expect' are ignored.
 
-    Of a scenario, the cluster, its registries and the faults of 'may' are taken, not its steps. Status 0: every write
-    survives, or a later line replaces it; 1: one is undone, also where a later line makes it again, and its line is
-    named; 3: a line was not run, so nothing is promised, or --check has not decided it.
+    Exit code 0 (PASS): every change survives. 1 (FAIL): a change does not survive, or a command is rejected.
+    2: invalid input. 3 (INCONCLUSIVE): a line could not be analyzed, or --check did not finish.
     """
-    bounded = (at_most, jobs, within) != (None, None, None)
-    for wrong, why in (
-        (every and seed is not None, "--check and --seed exclude each other: a seed is one schedule; give one"),
-        (bounded and not every, "--at-most, --within and --jobs go with --check; add it, or leave them out"),
-        (disturbed and not every, "--disturbed goes with --check; add it, or leave it out"),
-        ((fix_out is not None or diff) and not fixes, "--out and --diff require --fix; add it, or leave them out"),
-        (fixes and disturbed, "--disturbed tries a text as it is; leave out --fix"),
-        (fixes and any_owner, "--fix does not add an owner guard; leave it out, and --any-owner shows the guard"),
-        (fixes and page is not None, "--page has the corrected text in it; leave out --fix"),
-        (fixes and as_json, "--fix prints a text and nothing else; leave out --json"),
-        (fixes and form is not None, "--fix and --format exclude each other: each prints its own; give one"),
-    ):
-        if wrong:
-            raise click.UsageError(why)
+    _refuse_conflicts(click.get_current_context().params)
     if fixes and out is not None:
-        note("failsim: --scenario is ignored with --fix; use --out FILE to save the corrected text")
+        note("failsim: --scenario is ignored with --fix; use --out FILE to save the corrected script")
     under = load_cluster(cluster, profile)
     file, text = read_procedure(file)
     if pace is None and every and not is_script(file):
@@ -202,10 +195,16 @@ def runbook(
         return checks[id(scenario)]  # it keeps its scenario, so no other gets that id
 
     single_run = partial(rehearse, pace=None if every else pace)
+
+    def owners(made: str) -> Sequence[OwnerCondition]:
+        elsewhere = partial(rehearse, made, None if every else pace)
+        return other_owners(single_run(made), under, elsewhere, every=False, policy=policy).conditions
+
     with _wrong_input(under):
         if fixes:
             explored = (lambda made: search_all(rehearse(made), *how)) if every else None
-            return fix(file, text, single_run, policy, explored, code_page=under.code_page, out=fix_out, diff=diff)
+            delivery: dict[str, Any] = {"code_page": under.code_page, "out": fix_out, "diff": diff}
+            return fix(file, text, single_run, policy, explored, owners=owners, **delivery)
         found = rehearse(text)
     for line in found.remarks:
         note(line)
@@ -242,27 +241,89 @@ def runbook(
         with runs_of(under):
             fixed = (correction if every or page is not None else _quick_correction)(given, single_run, policy)
         recommended = SEARCH_FURTHER if fixed is None else recommendation(fixed)
-    if result is not None and page is None:
-        return _tell(file, result, meanwhile, conditions, form, recommended, as_json=as_json)
-    verdict = verdict or api.run(found, seed=seed, policy=policy)
-    verdict.file = file
-    talk = without(taken_for_talk(found), verdict.unresolved)
+    context = Context(
+        file=file,
+        scenario=found,
+        conditions=conditions,
+        recommended=recommended,
+        pace=_in_words(pace or PACE) if pace is not None or not is_script(file) else "",
+        timeline=timeline,
+        verbose=verbose,
+    )
+
+    @cache
+    def default_run() -> Verdict:
+        run = verdict or api.run(found, seed=seed, policy=policy)
+        run.file = file
+        return run
+
     if page is not None:
-        better = fixed.text if fixed is not None and fixed.summary and fixed.verdict.passed else None
-        proved = result is None or all(each.passed for each in (result, *meanwhile.values()))
-        rests_on = _rests_on(under, pace, file, result, meanwhile)
-        shown = procedure_page(
-            verdict, given, better, rests_on, talk, proved=proved, conditions=conditions, recommended=recommended
-        )
-        write(page, shown.encode("utf-8", "surrogatepass"))
-    if result is not None:
-        return _tell(file, result, meanwhile, conditions, form, recommended, as_json=as_json)
+        _write_page(page, default_run(), context, given, fixed, under, result, meanwhile)
+    if result is None:
+        return _print_run(default_run(), context, form, as_json=as_json)
+    return _print_check(result, meanwhile, default_run, context, form, as_json=as_json)
+
+
+def _refuse_conflicts(given: Mapping[str, Any]) -> None:
+    """Raise a usage error for options that do not go together."""
+    has = {name for name, value in given.items() if value is not None and value is not False}
+    every, fixes = "every" in has, "fixes" in has
+    for wrong, why in (
+        (every and "seed" in has, "--seed cannot be used with --check, which checks every timing"),
+        (has & {"at_most", "jobs", "within"} and not every, "--at-most, --within and --jobs require --check"),
+        ("disturbed" in has and not every, "--disturbed requires --check"),
+        (has & {"fix_out", "diff"} and not fixes, "--out and --diff require --fix"),
+        (fixes and "disturbed" in has, "--fix cannot be used with --disturbed; check the corrected script afterward"),
+        (fixes and "any_owner" in has, "--fix cannot be used with --any-owner, which prints the line to add"),
+        (fixes and "page" in has, "--fix cannot be used with --page, which already includes the corrected script"),
+        (fixes and "as_json" in has, "--fix cannot be used with --json"),
+        (fixes and "form" in has, "--fix cannot be used with --format"),
+        (
+            "timeline" in has and has & {"fixes", "as_json", "form"},
+            "--timeline cannot be used with --fix, --json or --format",
+        ),
+    ):
+        if wrong:
+            raise click.UsageError(why)
+
+
+def _in_words(pace: str) -> str:
+    """`5s-10min` as `5 s to 10 min`."""
+    return re.sub(r"(?<=\d)(?=[a-z])", " ", pace).replace("-", " to ")
+
+
+def _write_page(
+    name: str,
+    verdict: Verdict,
+    context: Context,
+    text: str,
+    fixed: Correction | None,
+    cluster: Scenario,
+    result: Check | None,
+    meanwhile: dict[str, Check],
+) -> None:
+    shown = procedure_page(
+        verdict,
+        text,
+        fixed.text if fixed is not None and fixed.summary and fixed.verdict.passed else None,
+        _rests_on(cluster, context.pace, result, meanwhile),
+        without(taken_for_talk(context.scenario), verdict.unresolved),
+        proved=True if result is None else combined(*(each.passed for each in (result, *meanwhile.values()))),
+        conditions=context.conditions,
+        recommended=context.recommended,
+    )
+    write(name, shown.encode("utf-8", "surrogatepass"))
+
+
+def _print_run(verdict: Verdict, context: Context, form: str | None, *, as_json: bool) -> int:
+    """Print the result of one run, and return the exit code."""
+    talk, conditions = without(taken_for_talk(context.scenario), verdict.unresolved), context.conditions
     if form is not None:
-        _print_findings(list(findings(verdict)), notes(verdict.assumptions, conditions), file, talk, form)
+        _print_findings(list(findings(verdict)), notes(verdict.assumptions, conditions), context.file, talk, form)
     elif as_json:
         print_json([{**verdict.to_json(), **talk_as_json(talk), **_conditions_as_json(conditions)}])
     else:
-        show_runbook(verdict, console(), talk, conditions, recommended)
+        show_runbook(verdict, replace(context, talk=talk), console())
     return status([verdict])
 
 
@@ -323,46 +384,39 @@ def _shortest(result: Check) -> Iterator[Verdict]:
         yield api.replay(token, result.scenario)
 
 
-def _rests_on(
-    cluster: Scenario, pace: str | None, file: str, result: Check | None, meanwhile: dict[str, Check]
-) -> Iterator[str]:
+def _rests_on(cluster: Scenario, pace: str, result: Check | None, meanwhile: dict[str, Check]) -> Iterator[str]:
     """What was assumed, and what was explored."""
-    yield f"The cluster and its registries stand as its scenario has them: {cluster.title}."
-    if pace is None and is_script(file):
-        yield "The script runs without a pause."
-    else:
-        spans = re.sub(r"(?<=\d)(?=[a-z])", " ", pace or PACE).replace("-", " to ")
-        yield f"From line to line it takes {spans}."
-    yield "After the last line the node that hosts what was changed loses power: the failover that saves nothing."
+    yield f"The cluster and its registry values start as described in the cluster file ({cluster.title})."
+    yield f"The time between lines is {pace}." if pace else "The script runs without pauses."
+    yield "After the last line, the owner node loses power. This failover gives the cluster no chance to save changes."
     if result is None:
-        yield "This is one run. With --check every schedule is explored."
+        yield "One timing was simulated. Add --check to check every possible timing."
     elif result.passed:
-        yield f"All {result.schedules:,} schedules within these bounds were explored: nothing is lost in any."
+        yield f"No change is lost in any possible timing ({result.schedules:,} checked)."
     else:
-        yield from (f"Explored: {line}" for line in result.failures or result.left)
+        yield from (f"Result of --check: {line}" for line in result.failures or result.left)
     for what, other in meanwhile.items():
-        yield f"Meanwhile, {what}: {'; '.join(other.failures or other.left) or 'nothing is lost'}."
+        yield f"If {what} during the procedure: {'; '.join(other.failures or other.left) or 'no change is lost'}."
 
 
 def _write(name: str, scenario: Scenario) -> None:
     if not scenario.text:
-        fail(f"failsim: --scenario {name}: text or cluster reads files beside it, which a new file would not find")
+        fail(f"failsim: --scenario {name}: not supported if the procedure or cluster file reads other files")
     write(name, scenario.text.encode("utf-8", "surrogatepass"))
 
 
-def _tell(
-    name: str,
+def _print_check(
     result: Check,
     meanwhile: dict[str, Check],
-    conditions: Sequence[OwnerCondition],
+    default_run: Callable[[], Verdict],
+    context: Context,
     form: str | None,
-    recommended: str,
     *,
     as_json: bool,
 ) -> int:
-    """Show what all schedules come to, and those in which something disturbs the change."""
-    scenario, results = result.scenario, [result, *meanwhile.values()]
-    talk = without(taken_for_talk(scenario), result.unresolved)
+    """Print the result of all schedules, also with disturbances, and return the exit code."""
+    name, conditions, results = context.file, context.conditions, [result, *meanwhile.values()]
+    talk = without(taken_for_talk(result.scenario), result.unresolved)
     others = {what: other.to_json() for what, other in meanwhile.items()}
     document = {**result.to_json(), "file": name, **talk_as_json(talk), **_conditions_as_json(conditions)}
     document |= {"disturbed": others} if others else {}
@@ -376,19 +430,7 @@ def _tell(
     elif as_json:
         print_json([document])
     else:
-        bounds = document["bounds"]
-        bounds["windows"] = {each: span for each, span in bounds["windows"].items() if not each.startswith("step/")}
-
-        def replayed(token: str) -> Verdict:
-            verdict = api.replay(token, scenario)
-            return without_advice(verdict) if recommended else verdict
-
-        show_check(document, replayed, console())  # its title tells the pace
-        show_recommendation(recommended, console())
-        if others:
-            show_disturbed(others, console())
-        show_talk(talk, console())
-        show_conditions(conditions, console())
+        show_checked(result, meanwhile, default_run(), api.replay, replace(context, talk=talk), console())
     if results[-1].interrupted:
         return interrupted(name, results[-1])
     return exit_code(*(each.passed for each in results))

@@ -20,18 +20,19 @@ from failsim.scenario.model import Scenario
 
 @click.command(
     epilog=options.examples(
-        ("failsim replay fs1-ND9T...", "the same run again"),
-        ("failsim replay fs1-ND9T... my.yaml", "the scenario has moved"),
-        ("failsim replay fs1-ND9T... --shrink --out lost.yaml", "the least of it"),
+        ("failsim replay fs1-ND9T...", "repeat the run"),
+        ("failsim replay fs1-ND9T... my.yaml", "if the file has moved"),
+        ("failsim replay fs1-ND9T... --shrink --out lost.yaml", "minimize it"),
     )
 )
 @click.argument("token", metavar="TOKEN")
 @click.argument("scenario", required=False)
 @options.verdict_as_json
 @options.history
-@click.option("--shrink", is_flag=True, help="Print the smallest scenario that still shows what the run does.")
-@click.option("--write", metavar="LABEL", help="With --shrink: the write whose fate and cause are kept, or its id.")
-@click.option("--out", metavar="FILE", help="With --shrink: write the scenario there, and show its run.")
+@click.option("--shrink", is_flag=True, help="Print the smallest scenario that still shows the same problem.")
+@click.option("--write", metavar="LABEL", help="With --shrink: label or ID of the write whose outcome must stay.")
+@click.option("--out", metavar="FILE", help="With --shrink: write the scenario to FILE, and show its run.")
+@click.option("--verbose", is_flag=True, help="Also show membership and witness events.")
 def replay(
     token: str,
     scenario: str | None,
@@ -40,19 +41,19 @@ def replay(
     shrink: bool,
     write: str | None,
     out: str | None,
+    verbose: bool,
 ) -> int:
-    """Repeat the run that a token means, exactly; 'run', 'sweep', 'check' and tests print tokens.
+    """Repeat a run exactly from its replay token.
 
-    SCENARIO: the file to take, where it is not where the token says. Where the file or failsim itself has changed
-    since, that is said; the run is followed as far as it goes, and the first thing that is not as it was is named
-    (status 3).
+    'failsim check', 'failsim sweep' and the pytest plugin print a replay token for a failing run. Pass SCENARIO if the
+    scenario file has moved since then. If the scenario or failsim has changed and the run no longer matches, failsim
+    reports the first difference and exits with code 3.
 
-    With --shrink: steps, faults, nodes, resources, registries and times that are not needed are left out until the
-    scenario is as small as it gets and still shows the same: the expectation that failed, or else the same fate and
-    cause of the first lost or stranded write, or the same anomaly.
+    --shrink removes steps, faults, nodes, resources, registry values and delays for as long as the problem remains.
+    The problem is the failed expectation. If none failed, it is the first lost or stranded write, or else an anomaly.
     """
     if not shrink and (write is not None or out is not None):
-        raise click.UsageError("--write and --out go with --shrink; add it, or leave them out")
+        raise click.UsageError("--write and --out require --shrink")
     try:
         recipe = unpack(token)
         found = scenario_of(recipe) if scenario is None else load(scenario)
@@ -61,7 +62,7 @@ def replay(
     except ScenarioError as error:
         fail(str(error))
     if is_other(recipe, found):
-        note(f"{found.file}: is not the scenario that the token was made of; its digest is another")
+        note(f"{found.file}: warning: this scenario differs from the one that the token was created from")
     verdict: Verdict = api.replay(token, found)
     if shrink and verdict.diverged is None:
         smallest = _shrunk(token, found, write)
@@ -76,7 +77,7 @@ def replay(
     if as_json:
         print_json([verdict.to_json()])
     elif not shrink or out is not None or verdict.diverged is not None:
-        print_verdict(verdict)
+        print_verdict(verdict, verbose=verbose)
     return status([verdict])
 
 
@@ -85,6 +86,5 @@ def _shrunk(token: str, scenario: Scenario, write: str | None) -> Shrunk:
         smallest = api.shrink(token, scenario, write=write)
     except ShrinkError as error:
         fail(f"failsim: {error}")
-    size = "1 step or fault" if smallest.steps == 1 else f"{smallest.steps} steps and faults"
-    note(f"{size} of {smallest.steps_before} are left")
+    note(f"steps and faults: reduced from {smallest.steps_before} to {smallest.steps}")
     return smallest

@@ -15,29 +15,28 @@ from failsim.cli.options import load, runs_of
 from failsim.cli.output import (
     ask,
     print_json,
-    print_line,
-    print_openings,
-    print_tally,
-    print_verdict,
     say_written,
     write_history,
     write_reports,
     writing,
 )
+from failsim.explore import openings
 from failsim.history.lines import to_lines
 from failsim.judge.verdict import Verdict
+from failsim.report.scenario_result import show, show_briefly, show_total
+from failsim.report.terminal import console
 from failsim.scenario.model import Scenario
 
-ONE = "the run is not complete, and nothing of it is kept; --until TIME ends it earlier"
+ONE = "the run is incomplete and nothing was saved; use --until TIME for a shorter run"
 """What is said of a run that was interrupted."""
 
 
 @click.command(
     epilog=options.examples(
-        ("failsim run my.yaml", "timeline, verdicts, what to type"),
-        ("failsim run scenarios/*.yaml", "a line for each; 1 if one fails"),
-        ("failsim run my.yaml --json", "the verdict for your tools"),
-        ("failsim run my.yaml --profile wsfc", "under Server 2008 R2 and later"),
+        ("failsim run my.yaml", "show the timeline and result"),
+        ("failsim run scenarios/*.yaml", "show one result per file"),
+        ("failsim run my.yaml --json", "print the result as JSON"),
+        ("failsim run my.yaml --profile wsfc", "simulate Server 2008 R2 or later"),
     )
 )
 @options.scenarios
@@ -45,16 +44,15 @@ ONE = "the run is not complete, and nothing of it is kept; --until TIME ends it 
 @options.policy
 @options.profile
 @options.until
-@click.option("--naive", is_flag=True, help="Simulate every heartbeat, poll and renewal one by one: the same history.")
+@click.option("--verbose", is_flag=True, help="Also show membership and witness events, and a failure's replay token.")
+@click.option("--naive", is_flag=True, help="Simulate every heartbeat and poll individually (slower, same result).")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON (a list for several scenarios).")
+@click.option("--guess", is_flag=True, help="For training: show the commands, then wait for Enter to show the result.")
+@click.option("--history", metavar="FILE", help="Write every simulated event to FILE, one JSON object per line.")
+@click.option("--images", metavar="DIR", help="Write the final contents of the simulated quorum disk to DIR.")
+@click.option("--report", "folder", metavar="DIR", help="Also write the reports of 'failsim report' to DIR.")
 @click.option(
-    "--json", "as_json", is_flag=True, help="The verdict as JSON: an object, or a list for several scenarios."
-)
-@click.option("--guess", is_flag=True, help="Show only what is typed, and the rest when Enter is pressed (one only).")
-@click.option("--history", metavar="FILE", help="Write the history there, an event a line (one scenario only).")
-@click.option("--images", metavar="DIR", help="Put the quorum disk's files there, as they lie at the end (one only).")
-@click.option("--report", "folder", metavar="DIR", help="Put the reports there that 'failsim report' makes.")
-@click.option(
-    "--stream", metavar="FILE", help="Only write the history, each event as it comes: a run of any length, no verdict."
+    "--stream", metavar="FILE", help="For very long runs: write events to FILE as they occur, and check nothing."
 )
 def run(
     scenarios: Sequence[str],
@@ -62,6 +60,7 @@ def run(
     policy: Policy | None,
     profile: str | None,
     until: int | None,
+    verbose: bool,
     naive: bool,
     as_json: bool,
     guess: bool,
@@ -70,15 +69,22 @@ def run(
     folder: str | None,
     stream: str | None,
 ) -> int:
-    """Run scenarios once each: what became of every write, why, and what to do instead."""
+    """Run scenarios and show what happens to each registry change.
+
+    A scenario is a YAML file that describes a cluster, the commands and faults to simulate, and the expected result.
+    To check a script or a ticket, use 'failsim runbook'.
+
+    Exit code 0: every expectation is met, which can include an expected loss. 1: an expectation is not met.
+    2: invalid input. 3: inconclusive, because a line could not be analyzed.
+    """
     if history is not None and len(scenarios) > 1:
-        fail("failsim: --history holds one scenario's history; name one scenario")
+        fail("failsim: --history accepts only one scenario; run each scenario separately")
     if images is not None and len(scenarios) > 1:
-        fail("failsim: --images holds one scenario's quorum disk; name one scenario")
+        fail("failsim: --images accepts only one scenario; run each scenario separately")
     if stream is not None and (len(scenarios) > 1 or history is not None or images is not None):
-        fail("failsim: --stream writes one scenario's history and nothing else; leave the rest out")
+        fail("failsim: --stream accepts only one scenario, and cannot be used with --history or --images")
     if guess and (len(scenarios) > 1 or as_json):
-        fail("failsim: --guess asks about one scenario, in words; name one, and leave --json out")
+        fail("failsim: --guess accepts only one scenario, and cannot be used with --json")
     loaded = [load(name, profile) for name in scenarios]
     if stream is not None:
         return _stream(stream, loaded[0], seed, policy, until, naive, as_json)
@@ -89,14 +95,14 @@ def run(
         if alone:
             return f"{loaded[0].file}: interrupted: {ONE}"
         next_one = loaded[min(len(verdicts), len(loaded) - 1)].file
-        return f"failsim: interrupted: {len(verdicts)} of {len(loaded)} scenarios are complete; go on with {next_one}"
+        return f"failsim: interrupted: {len(verdicts)} of {len(loaded)} scenarios finished; continue with {next_one}"
 
     with ending_with(interrupted):
         for scenario in loaded:
             with runs_of(scenario):
                 verdicts.append(api.run(scenario, seed=seed, policy=policy, until=until, naive=naive))
             if not alone and not as_json:
-                print_line(verdicts[-1])
+                show_briefly(verdicts[-1], console())
     if history is not None:
         write_history(history, verdicts[0])
     if images is not None:
@@ -110,12 +116,20 @@ def run(
     elif alone:
         if guess and not ask(verdicts[0]):
             return 0
-        print_verdict(verdicts[0])
-        print_openings(loaded)
+        show(verdicts[0], console(), verbose=verbose, notes=_other_timings(loaded), token=verbose or seed is not None)
     else:
-        print_tally(verdicts)
-        print_openings(loaded)
+        show_total(verdicts, console(), _other_timings(loaded))
     return status(verdicts)
+
+
+def _other_timings(scenarios: Sequence[Scenario]) -> list[str]:
+    """A note if the scenarios allow more timings than the one that was run."""
+    found = [scenario.file for scenario in scenarios if openings.told(scenario)]
+    if not found:
+        return []
+    if len(scenarios) == 1:
+        return ["This run used one of several possible timings. Use 'failsim check' to test all of them."]
+    return [f"Other timings are possible in {len(found)} of these scenarios. Use 'failsim check' to test them."]
 
 
 def _stream(
@@ -146,10 +160,10 @@ def _write_images(name: str, scenario: Scenario, seed: int | None, policy: Polic
     folder = Path(name)
     try:
         if folder.exists() and any(folder.iterdir()):
-            fail(f"{name}: is not an empty folder; name one that is, or that does not exist")
+            fail(f"{name}: the folder is not empty; choose an empty or new folder")
         for path, data in api.images(scenario, seed=seed, policy=policy, until=until).items():
             file = folder.joinpath(*path.split("/"))
             file.parent.mkdir(parents=True, exist_ok=True)
             file.write_bytes(data)
     except OSError as error:
-        fail(f"{name}: cannot be written: {error.strerror}; name a folder that can be made")
+        fail(f"{name}: cannot be written: {error.strerror}; choose another folder")

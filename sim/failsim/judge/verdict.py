@@ -34,12 +34,12 @@ Adviser = Callable[["Verdict", int], Advice]
 """Who can have the run again: says of a write what is to be done instead, having tried it."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, slots=True, kw_only=True, repr=False)
 class WriteVerdict:
-    """One write and what became of it. Times are in microseconds; `key` is a full path, below `HKLM`.
+    """One registry change and its outcome. Times are in microseconds, and `key` is a full path that starts with HKLM.
 
-    `why` and `advice` are found when they are asked for: an advice is tried, which costs runs. `others`: so many more
-    of the same command fared alike, and are told with it (`Verdict.told`).
+    `why` and `advice` are computed on first use, because advice is tested with extra runs. In `Verdict.told`, `others`
+    is the number of further changes by the same command that have the same outcome.
     """
 
     id: int
@@ -58,42 +58,47 @@ class WriteVerdict:
     others: int = 0
     _verdict: Verdict = field(repr=False, compare=False)
 
+    def __repr__(self) -> str:
+        label = "" if self.label is None else f" {self.label!r}"
+        name = self.key if self.value is None else self.value or "(default)"
+        return f"<write {self.id}{label}: {name} {self.fate}{f' ({self.cause})' if self.cause else ''}>"
+
     @property
     def why(self) -> tuple[str, ...]:
-        """Its story, a sentence each, in time order."""
+        """The explanation of the outcome, as sentences in time order."""
         first, *rest = self._verdict.story(self.id)
         if self.others:
-            first = f"{first.removesuffix('.')}, and {self.others:,} more by the same command."
+            first = f"{first.removesuffix('.')}, and made {self.others:,} more changes with the same command."
         return first, *rest
 
     @property
     def survives(self) -> bool:
-        """Whether it is kept or superseded; in a procedure, superseded counts only if it would have been kept."""
+        """Whether the change is kept or superseded. In a procedure, a superseded change must also have been safe."""
         return self._verdict.judged(self.id).survives
 
     @property
     def location(self) -> Location | None:
-        """Where its command is written; None for a history that was read from a file."""
+        """The file and line of the command, or None if the history was read from a file."""
         monitor = self._verdict.monitor
         return monitor.locations.get(monitor.courses[self.id].event.command)
 
     @property
     def doubt(self) -> str | None:
-        """Why it may not be meant, whatever becomes of it, in a sentence of its story."""
+        """A warning if the change looks like a mistake, such as a misspelled name; otherwise None."""
         return self._verdict.doubts.get(self.id)
 
     @property
     def advised(self) -> Advice:
-        """What should have been done instead, and what that comes to."""
+        """The suggested fix, and the outcome with that fix."""
         return self._verdict.advised(self.id)
 
     @property
     def advice(self) -> tuple[str, ...]:
-        """The commands of it; empty where none would have helped."""
+        """The commands of the suggested fix; empty if no command would help."""
         return self.advised.commands
 
     def to_json(self) -> dict[str, Any]:
-        """The write as `run --json` has it."""
+        """The write as it appears in `failsim run --json`."""
         seconds = None if self.undone_at is None else self.undone_at / 1_000_000
         location = self.location
         return {
@@ -122,7 +127,7 @@ ADVISED = (Fate.LOST, Fate.STRANDED, Fate.UNPROTECTED, Fate.UNKNOWN)
 
 
 class WriteGroup:
-    """The writes of one label. `fate`, `cause`, `why` and `advice` are theirs where they agree."""
+    """The writes of the steps that share one label. Iterate over it to get each `WriteVerdict`."""
 
     def __init__(self, label: str, writes: Sequence[WriteVerdict]) -> None:
         self.label = label
@@ -140,29 +145,29 @@ class WriteGroup:
 
     @property
     def fate(self) -> Fate | None:
-        """The fate that all of them have, None where they differ."""
+        """The fate that all the writes share, or None if they differ."""
         fates = {write.fate for write in self._writes}
         return fates.pop() if len(fates) == 1 else None
 
     @property
     def cause(self) -> Cause | None:
-        """The cause that all of them have, None where they differ or have none."""
+        """The cause that all the writes share, or None if they differ or have no cause."""
         causes = {write.cause for write in self._writes}
         return causes.pop() if len(causes) == 1 else None
 
     @property
     def why(self) -> tuple[str, ...]:
-        """The story of the first that did not stay, or of the first."""
+        """The explanation for the first write that does not survive, or else for the first write."""
         return self._telling.why
 
     @property
     def advice(self) -> tuple[str, ...]:
-        """The advice for each of them, once: what one command did is advised as a whole."""
+        """The commands of the suggested fixes, with each fix listed once."""
         return tuple(line for lines in dict.fromkeys(write.advice for write in self._writes) for line in lines)
 
     @property
     def advised(self) -> Advice:
-        """What the commands of `advice` come to: that of the first that has some."""
+        """The suggested fix of the first write that has commands in `advice`."""
         return next((write.advised for write in self._writes if write.advice), self._telling.advised)
 
     @property
@@ -172,7 +177,7 @@ class WriteGroup:
 
 
 class Writes:
-    """The writes of a run: by id, or by label; iterates over all in the order in which they were made."""
+    """The writes of a run. Look them up by ID or label, or iterate over them in time order."""
 
     def __init__(self, all_writes: Sequence[WriteVerdict], labels: dict[str, list[int]]) -> None:
         self._by_id = {write.id: write for write in all_writes}
@@ -203,11 +208,11 @@ class Writes:
 
 
 class Verdict:
-    """What a history comes to. `replay` is a token that repeats the run, empty for a history from elsewhere.
+    """The result of one run, computed from its history of events.
 
-    `file` is the scenario's path as given; the history knows only its last part, which is the same from everywhere.
-    `diverged`: where a run that was to take given choices could not, None where it did or was free.
-    `adviser`: tries an advice by running again; without one (a history that nobody can repeat) the rules advise alone.
+    `replay` is the token that repeats the run; it is empty for a history that was read from a file. `file` is the path
+    of the scenario. `diverged` describes where a replay departed from its token, and is None otherwise. `adviser` tests
+    each suggested fix with another run; without it, fixes are suggested untested.
     """
 
     def __init__(
@@ -230,11 +235,11 @@ class Verdict:
         self.file = self.begin.file if file is None else file
 
     def __repr__(self) -> str:
-        return f"<run of {self.file or self.begin.scenario!r}: failsim replay {self.replay}>"
+        return f"<run of {self.file or self.begin.scenario!r}>"
 
     @cached_property
     def reading(self) -> Reading:
-        """What was when: for stories, advice and reports."""
+        """An index of the history, used for explanations, fixes and reports."""
         return Reading(self.history, self.monitor)
 
     @cached_property
@@ -244,7 +249,7 @@ class Verdict:
 
     @cached_property
     def fates(self) -> dict[str, tuple[tuple[Fate, Cause | None], ...]]:
-        """Fate and cause of each write of each label: what a run comes to, without the stories."""
+        """The fate and cause of each write, by label."""
         found = {}
         for label, writes in self.monitor.by_label().items():
             judged = map(self.judged, writes)
@@ -253,12 +258,12 @@ class Verdict:
 
     @cached_property
     def writes(self) -> Writes:
-        """Every write, judged and told."""
+        """Every write, with its outcome."""
         return Writes([self._write(write) for write in self.monitor.courses], self.monitor.by_label())
 
     @cached_property
     def told(self) -> tuple[WriteVerdict, ...]:
-        """The writes that people read of: all, but of the many that one command made and that fared alike the first."""
+        """The writes that reports list. If one command makes many with the same outcome, only the first is included."""
         alike: dict[tuple[object, ...], list[WriteVerdict]] = {}
         for write in self.writes:
             command = self.monitor.courses[write.id].event.command
@@ -268,27 +273,27 @@ class Verdict:
 
     @cached_property
     def rules(self) -> Rules:
-        """What the documents advise, untried."""
+        """The rules that suggest fixes from Microsoft's documentation, without testing them."""
         return Rules(self.reading)
 
     @cached_property
     def anomalies(self) -> tuple[Anomaly, ...]:
-        """What went wrong in the run as a whole."""
+        """Problems of the run as a whole, such as a service that started with stale data."""
         return anomalies(self.monitor, self.ended_at)
 
     @cached_property
     def failures(self) -> tuple[str, ...]:
-        """Every expectation that does not hold, one line each."""
+        """One line of text for each expectation that is not met."""
         return tuple(dict.fromkeys(map(str, self.failed)))
 
     @cached_property
     def failed(self) -> tuple[Failure, ...]:
-        """The same as data."""
+        """The expectations that are not met, as objects."""
         return failures(self.monitor, self.judged, self.anomalies)
 
     @property
     def passed(self) -> bool | None:
-        """Whether every expectation holds, and every step was run; None where none fails but a line was passed over."""
+        """True for a pass, False for a failure, and None if nothing failed but a line could not be analyzed."""
         return decide(failures=self.failures, unresolved=self.unresolved)
 
     @property
@@ -297,7 +302,7 @@ class Verdict:
         return self.history[-1].at
 
     def advised(self, write: int) -> Advice:
-        """What should have been done instead of the command that made the write."""
+        """The suggested fix for the write with this ID."""
         if write not in self._advised:
             if self._adviser is None or self.judged(write).fate not in ADVISED:
                 found = self.rules.advice(write)
@@ -307,30 +312,30 @@ class Verdict:
             self._advised[write] = structs.replace(found, then=then, shell=shell)
         return self._advised[write]
 
-    def story(self, write: int) -> tuple[str, ...]:
-        """What became of the write, a sentence each, in time order."""
+    def story(self, write: int, *, advice: bool = True) -> tuple[str, ...]:
+        """The explanation of a write's outcome, as sentences in time order. `advice=False` leaves out the fix."""
         judged = self.judged(write)
         made, *became = why(self.reading, write, judged)
         told = (made, *([self.doubts[write]] if write in self.doubts else []), *became)
-        if judged.fate in (Fate.LOST, Fate.STRANDED):
+        if advice and judged.fate in (Fate.LOST, Fate.STRANDED):
             return *told, *self.advised(write).why_none()
         return told
 
     @cached_property
     def doubts(self) -> dict[int, str]:
-        """What may not be meant, though it survives, by the write's id."""
+        """Warnings about changes that look like mistakes, by write ID."""
         return doubts(self.history)
 
     @property
     def warnings(self) -> tuple[tuple[str | None, str], ...]:
-        """What survives, or writes nothing, and may still not be meant: the label of what did it, and a sentence."""
+        """Likely mistakes that do not affect the result, as pairs of a step's label and a message."""
         commands = self.monitor.commands
         found = [(write.label, write.doubt) for write in self.told if write.doubt is not None]
         found += [(commands[command].label, said) for command, said in left_out(self.history).items()]
         return tuple(dict.fromkeys(found))
 
     def judged(self, write: int) -> Judged:
-        """The fate and cause of a write, without its story."""
+        """The fate and cause of a write, without the explanation."""
         if write not in self._judged:
             self._judged[write] = judge(self.monitor, write)
         return self._judged[write]
@@ -361,7 +366,7 @@ class Verdict:
 
     @property
     def resources(self) -> dict[str, dict[str, str]]:
-        """State and node of each resource at the end; an offline one is at the owner of its group."""
+        """The state and owner node of each resource at the end of the run."""
         monitor = self.monitor
         return {
             name: {"state": monitor.around[name][0], "node": monitor.around[name][1]}
@@ -393,7 +398,7 @@ class Verdict:
 
     @cached_property
     def passed_over(self) -> tuple[events.PassedOver, ...]:
-        """The unresolved commands as events. Those that only the account has get the id and time of the last event."""
+        """The entries of `unresolved` as events. One that is not in the history gets the last event's ID and time."""
         recorded = {
             (event.step, event.line, event.text, event.why): event
             for event in reversed(self.history)
@@ -412,16 +417,16 @@ class Verdict:
 
     @cached_property
     def undecided(self) -> tuple[str, ...]:
-        """The same in words, a line each, with its remedy. Any of them rules out a pass."""
+        """One line of text for each entry of `unresolved`, with a hint on how to resolve it."""
         ran = {write.location for write in self.writes} if self.unresolved else set()
         return tuple(
-            f"{each.location} {'is in doubt' if each.location in ran else 'was not run'}: {each.text} ({each.why})"
+            f"{each.location} was not {'fully ' * (each.location in ran)}analyzed: {each.text} ({each.why})"
             + (f"; {each.remedy}" if each.remedy else "")
             for each in self.unresolved
         )
 
     def to_json(self) -> dict[str, Any]:
-        """The document of `failsim run --json`."""
+        """The result as printed by `failsim run --json`."""
         begin = self.begin
         return {
             "scenario": begin.scenario,

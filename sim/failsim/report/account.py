@@ -55,14 +55,14 @@ def without_writes(verdict: Verdict) -> str:
         return f"The script changed {what}: {verdict.not_reached[0].location} did not run."
     if verdict.assumptions:
         return "Under these assumptions, no registry key is changed."
-    return "No line writes to a registry: there is nothing that a failover could undo."
+    return "No line changes the registry, so a failover has nothing to revert."
 
 
 def depends(condition: OwnerCondition) -> str:
     """The text of an owner condition, without its guard."""
     role, untried = condition.role, enumerated(list(condition.untried)) if condition.untried else ""
     if not condition.others:
-        return f"Not checked with {role} on {untried}; --any-owner checks every owner."
+        return f"Not checked with {untried} as the owner of {role}. Add --any-owner to check every node."
     alike: dict[tuple[bool | None, str], list[str]] = {}
     for each in condition.others:
         alike.setdefault((each.passed, each.why), []).append(each.node)
@@ -72,13 +72,11 @@ def depends(condition: OwnerCondition) -> str:
     )
     shell = "PowerShell" if condition.shell is TargetShell.POWERSHELL else "cmd.exe"
     fix = (
-        f"To stop the script in that case, add this {shell} guard before its first change:"
+        f"To stop the script in that case, add this {shell} line before its first change:"
         if condition.is_script
-        else "Add this line above the changes, in place of any fixed node name:"
+        else "To avoid that, add this line above the changes, and remove any fixed node name:"
     )
-    return " ".join(
-        (f"The result depends on the owner of {role}: it passes if {condition.owner} owns that role.", *others, fix)
-    )
+    return " ".join((f"The procedure passes if {condition.owner} owns {role}.", *others, fix))
 
 
 def in_a_line(condition: OwnerCondition) -> str:

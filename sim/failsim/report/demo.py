@@ -9,7 +9,8 @@ from collections.abc import Callable, Mapping
 
 from failsim.history.verdict import Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.report.terminal import outcome, say, timeline, writes
+from failsim.report.scenario_result import outcome
+from failsim.report.terminal import say, timeline, writes
 from rich.console import Console
 
 Run = Callable[[str], Verdict]

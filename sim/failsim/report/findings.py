@@ -80,9 +80,8 @@ def notes(assumptions: Iterable[Entry], conditions: Iterable[OwnerCondition] = (
     return [*_of_entries(assumptions, ASSUMED), *owners]
 
 
-def _placed(finding: Finding, file: str) -> tuple[str, int, str]:
+def placed(location: Location, message: str, file: str) -> tuple[str, int, str]:
     """The file and line of a finding, and its message. A called file is beside the procedure."""
-    location, _, message = finding
     if not location.file:
         return file, location.line, message
     if not PurePath(location.file).suffix:  # the text of an option, such as --call
@@ -95,7 +94,7 @@ def _placed(finding: Finding, file: str) -> tuple[str, int, str]:
 def as_lines(found: Iterable[Finding], file: str) -> Iterator[str]:
     """`change.ps1:14:1: lost: ...`, as compilers write it."""
     for each in found:
-        where, line, message = _placed(each, file)
+        where, line, message = placed(each.location, each.message, file)
         yield f"{where}:{line}:1: {'note: ' * (each.rule in (ASSUMED, OWNER))}{each.rule}: {message}"
 
 
@@ -103,7 +102,7 @@ def as_sarif(found: Sequence[Finding], file: str, noted: Sequence[Finding] = ())
     """The same as a document of SARIF 2.1.0. The notes are notifications of the invocation."""
 
     def entry(finding: Finding, level: str) -> dict[str, Any]:
-        where, line, message = _placed(finding, file)
+        where, line, message = placed(finding.location, finding.message, file)
         region = {"startLine": line, "startColumn": 1}
         physical = {"artifactLocation": {"uri": PurePath(where).as_posix()}, "region": region}
         return {"level": level, "message": {"text": message}, "locations": [{"physicalLocation": physical}]}

@@ -54,11 +54,11 @@ def searching() -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], None], C
 
     def line(done: int, left: int) -> str:
         so_far = "; ".join(f"{label} {' or '.join(fates)}" for label, fates in found.items())
-        done_so_far = f"{done:,} schedule{'' if done == 1 else 's'} explored"
-        return f"{done_so_far}, {left:,} ways known beside them{f'; so far: {so_far}' if so_far else ''}"
+        done_so_far = f"{done:,} timing{'' if done == 1 else 's'} checked"
+        return f"{done_so_far}, at least {left:,} to go{f'; found so far: {so_far}' if so_far else ''}"
 
     if sys.stderr.isatty():
-        with console(stderr=True).status("exploring") as status:
+        with console(stderr=True).status("checking") as status:
             yield told, lambda done, left: status.update(line(done, left))
         return
 

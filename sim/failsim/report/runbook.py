@@ -1,16 +1,48 @@
-"""A runbook in the terminal: what happened when it was typed, and then, line by line, what does not survive."""
+"""The result of `failsim runbook` in the terminal: findings, reasons, the fix, assumptions, and the last line."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 
+from failsim.explore.check import Check
+from failsim.history import events
+from failsim.history.account import Entry
 from failsim.judge.advice import Advice
 from failsim.judge.conditions import OwnerCondition
+from failsim.judge.result import combined
+from failsim.judge.telling import enumerated
 from failsim.judge.verdict import Verdict
-from failsim.report import account
-from failsim.report.talk import NO_TALK, Talk, show_talk
-from failsim.report.terminal import say, show_conditions, show_notes, signs, tell
+from failsim.report import account, terminal
+from failsim.report.check import bounds
+from failsim.report.listing import Listing, Row, failing_rows, surviving_rows, warning_rows
+from failsim.report.result import check_summary, procedure_summary
+from failsim.report.summary import Tokens, counted, last_line
+from failsim.report.talk import Talk, show_talk
+from failsim.report.terminal import say
+from failsim.scenario.model import Fault, Scenario, Script
 from rich.console import Console
+
+ADVISED = 3
+"""Without one fix for the whole procedure, commands are suggested for at most this many changes."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Context:
+    """What is shown with a result, and how.
+
+    `conditions`: the owners on which a pass depends. `recommended`: the fix, which replaces each write's advice.
+    `pace`: the time between lines, in words; empty for a script that runs without pauses.
+    """
+
+    file: str
+    scenario: Scenario
+    talk: Talk = field(default_factory=dict)
+    conditions: Sequence[OwnerCondition] = ()
+    recommended: str = ""
+    pace: str = ""
+    timeline: bool = False
+    verbose: bool = False
 
 
 def without_advice(verdict: Verdict) -> Verdict:
@@ -21,54 +53,170 @@ def without_advice(verdict: Verdict) -> Verdict:
     )
 
 
-def show_recommendation(recommended: str, out: Console) -> None:
-    """The one recommendation for a procedure, if there is one."""
-    if recommended:
-        say(out, recommended, style="bold", hang=2)
+def show_runbook(verdict: Verdict, context: Context, out: Console) -> None:
+    """Print the result of one run of a procedure."""
+    listing = Listing(context.file, out, verbose=context.verbose)
+    _timeline(verdict, context, out)
+    if verdict.passed is not False or context.verbose:
+        listing.changes(surviving_rows(verdict))
+    listing.changes(failing_rows(verdict))
+    _account(listing, verdict, verdict.unresolved, verdict.not_reached)
+    _fix(verdict, context, out)
+    _assumptions(verdict, verdict.assumptions, context, out)
+    if verdict.passed is False and (verdict.begin.seed is not None or context.verbose):
+        Tokens(out, verbose=context.verbose).show(verdict.replay)
+    out.print()
+    last_line(out, verdict.passed, procedure_summary(verdict, context.conditions))
 
 
-def show_runbook(
+def show_checked(
+    result: Check,
+    disturbed: Mapping[str, Check],
     verdict: Verdict,
+    replay: Callable[[str, Scenario], Verdict],
+    context: Context,
     out: Console,
-    talk: Talk = NO_TALK,
-    conditions: Iterable[OwnerCondition] = (),
-    recommended: str = "",
 ) -> None:
-    """The run of a runbook, each write labelled with its line.
+    """Print the result of `--check`. `verdict` is the default run, and `replay` repeats the run of a token."""
+    listing, tokens = Listing(context.file, out, verbose=context.verbose), Tokens(out, verbose=context.verbose)
+    checks = (result, *disturbed.values())
+    passed, runs = combined(*(each.passed for each in checks)), _failing_runs(result, replay)
+    shown = next(iter(runs.values()), verdict)
+    _timeline(shown, context, out)
+    if passed and all(each.always for each in result.writes.values()):
+        listing.changes(surviving_rows(verdict))
+    rows = list(_rows(result, runs))
+    listing.changes(rows)
+    _shortest(result, out)
+    seen = {(row.location, row.kind): "without a disturbance" for row in rows}
+    for what, other in disturbed.items():
+        rows = list(_rows(other, _failing_runs(other, replay)))
+        new = [row for row in rows if (row.location, row.kind) not in seen]
+        _disturbance(what, other, [] if new else [seen[row.location, row.kind] for row in rows], out)
+        if new:
+            listing.changes(new)
+            _shortest(other, out)
+        seen = {(row.location, row.kind): f"if {what}" for row in new} | seen
+    if disturbed and not new:
+        out.print()
+    unresolved = {(entry.location, entry.text): entry for each in checks[:0:-1] for entry in each.unresolved}
+    known = {(entry.location, entry.text) for entry in result.unresolved}
+    _account(listing, shown, result.unresolved, result.not_reached)
+    listing.entries("not analyzed after a disturbance", (each for at, each in unresolved.items() if at not in known))
+    _unfinished(result, disturbed, out)
+    _fix(shown, context, out)
+    _assumptions(verdict, [entry for each in checks for entry in each.assumptions], context, out)
+    for line in bounds(result.bounds if context.verbose else {"windows": {}, "may": result.bounds["may"]}):
+        say(out, f"Checked: {line}", style="dim", hang=2)
+    for each in checks:
+        tokens.show(each.counterexample or "")
+    out.print()
+    last_line(out, passed, check_summary(result, disturbed, shown, context.conditions))
 
-    `conditions`: the owners on which a pass depends. `recommended`: the fix, which replaces each write's advice.
-    """
-    verdict = without_advice(verdict) if recommended else verdict
-    tell(verdict, out)
-    show_talk(talk, out)
-    show_notes(verdict.not_reached, verdict.assumptions, out)
-    sign = signs(out)
-    for line in dict.fromkeys(failures(verdict)):
-        say(out, f"{sign['bad']} {line}", style="bold red", hang=2)
-    show_recommendation(recommended, out)
-    for label, location, said in account.warnings(verdict):
-        say(out, said if label is None else f"{account.source(label, location)}: {said}", style="yellow", hang=2)
-    for line in verdict.undecided:
-        say(out, f"{sign['bad']} {line}", style="yellow", hang=2)
-    show_conditions(conditions, out)
-    if verdict.unresolved:
-        say(out, "What those lines change is not known, so nothing is promised.", style="yellow")
-    elif verdict.passed and not verdict.writes:
-        say(out, account.without_writes(verdict), style="yellow", hang=2)
-    elif verdict.passed:
-        say(out, f"{sign['ok']} every change survives the failover", style="green")
+
+def _failing_runs(result: Check, replay: Callable[[str, Scenario], Verdict]) -> dict[str, Verdict]:
+    """The shortest run to each failure, by its token."""
+    tokens = dict.fromkeys(shown.replay for shown in result.failing.values() if shown.replay)
+    return {token: replay(token, result.scenario) for token in tokens}
 
 
-def failures(verdict: Verdict) -> Iterator[str]:
-    """Each write that does not survive, with its command, and then every other failure."""
-    shown = set()
-    for write in verdict.told:
-        name = account.source(write.label or f"write {write.id}", write.location)
-        if not write.survives and name not in shown:
-            shown.add(name)
-            cause = "; otherwise it would not have been kept" if write.fate.survives else f" ({write.cause})"
-            yield f"{name} is {write.fate}{cause if write.cause or write.fate.survives else ''}: {write.command}"
-    for failure in verdict.failed:
-        if failure.write is None:
-            name = account.source(failure.name, failure.location)
-            yield f"{name}: {failure.why}" if name else failure.why
+def _rows(result: Check, runs: Mapping[str, Verdict]) -> Iterator[Row]:
+    """The findings of a check. Those that depend on the timing say how often they occur."""
+    rows = {token: list(failing_rows(run)) for token, run in runs.items()}
+    labels = {token: {str(each): each.name for each in run.failed} for token, run in runs.items()}
+    for line, shown in result.failing.items():
+        label = labels.get(shown.replay, {}).get(line)
+        found = [row for row in rows.get(shown.replay, ()) if row.label == label]
+        often = f" (in {shown.schedules:,} of {result.schedules:,} timings)" * (shown.schedules < result.schedules)
+        for row in found or [Row(None, "failed", line, "bold red")]:
+            yield row._replace(text=row.text + often)
+
+
+def _shortest(result: Check, out: Console) -> None:
+    """How to get the first failure, if the default timing does not show it."""
+    first = next(iter(result.failing.values()), None)
+    if first is not None and first.departures:
+        say(out, f"Example of a failing timing: {'; '.join(first.departures)}.", hang=2)
+        out.print()
+
+
+def _disturbance(what: str, result: Check, same: Iterable[str], out: Console) -> None:
+    """The result under one disturbance. `same`: the cases above that already list all of its findings."""
+    like = " and ".join(dict.fromkeys(same))
+    outcome, style = {
+        True: ("no change is lost", "green"),
+        False: (f"same findings as {like}" if like else "the procedure can fail", "bold red"),
+        None: ("inconclusive", "yellow"),
+    }[result.passed]
+    say(out, f"If {what}: {outcome} ({counted(result.schedules, 'timing')} checked).", style=style, hang=2)
+    if skipped := [label for label, writes in result.writes.items() if writes.without]:
+        say(out, f"In some timings, no change is made by {enumerated(skipped)}.", indent=2, hang=2)
+
+
+def _unfinished(result: Check, disturbed: Mapping[str, Check], out: Console) -> None:
+    """What the search did not explore, and how to let it finish."""
+    named = {"": result} | {f" (if {what})": other for what, other in disturbed.items()}
+    for where, each in named.items():
+        for line in each.unfinished:
+            say(out, f"Incomplete check{where}: {line}", style="yellow", hang=2)
+    if any(each.unfinished and not each.interrupted for each in named.values()):
+        say(out, "To finish the check, raise --at-most or --within, or narrow --pace.", style="yellow", hang=2)
+
+
+def _timeline(verdict: Verdict, context: Context, out: Console) -> None:
+    if context.timeline:
+        terminal.timeline(verdict, out, verbose=context.verbose)
+        out.print()
+
+
+def _account(listing: Listing, verdict: Verdict, unresolved: Iterable[Entry], not_reached: Iterable[Entry]) -> None:
+    listing.entries("not analyzed", unresolved)
+    listing.entries("not reached", not_reached)
+    listing.changes(warning_rows(verdict))
+
+
+def _fix(verdict: Verdict, context: Context, out: Console) -> None:
+    """Warnings about the end state, and then the fix or the owner guard."""
+    for line in terminal.end_state(verdict):
+        say(out, f"Warning: {line}", style="yellow", hang=2)
+    show_talk(context.talk, out)
+    terminal.show_conditions(context.conditions, out)
+    if context.recommended:
+        say(out, context.recommended, style="bold", hang=2)
+    elif not context.conditions:
+        first = {write.location: write for write in reversed(verdict.told) if not write.survives}
+        for write in sorted(first.values(), key=lambda write: write.id)[:ADVISED]:
+            if write.advice or write.advised.fix:
+                say(out, f"For {write.location or write.label}:")
+                terminal.advice(write, out)
+
+
+def _assumptions(verdict: Verdict, assumed: Iterable[Entry], context: Context, out: Console) -> None:
+    for line in (*account.assumed(assumed), *_setting(verdict, context)):
+        say(out, line, hang=2)
+
+
+def _setting(verdict: Verdict, context: Context) -> Iterator[str]:
+    """Where the procedure runs, who owns its roles, and which failover is simulated."""
+    begin, steps = verdict.begin, context.scenario.steps
+    script = steps[0].act
+    if isinstance(script, Script) and script.shell != "prose" and not steps[0].place.line:
+        nodes, where = [script.node], "the script runs on"
+    else:
+        nodes, where = list(dict.fromkeys(write.node for write in verdict.writes)), "the changes are made on"
+    written = (event for event in verdict.history if isinstance(event, events.Write))
+    resources = (name for event in written for name, _ in verdict.monitor.covering(event) if name in begin.resources)
+    roles: dict[str, list[str]] = {}
+    for role in dict.fromkeys(begin.resources[name].group for name in resources):
+        roles.setdefault(begin.groups[role].owner, []).append(role)
+    owners = "".join(
+        f"{', which' if [node] == nodes == list(roles) else f'; at the start, {node}'} owns {enumerated(names)}"
+        for node, names in roles.items()
+    )
+    if nodes:
+        yield f"Assumed: {where} {enumerated(nodes)}{owners}."
+    last = steps[-1].act
+    parts = [f"{context.pace} between lines"] if context.pace else []
+    parts += [f"a failover after the last line ({last.node} loses power)"] if isinstance(last, Fault) else []
+    if parts:
+        yield f"Simulated: {', and '.join(parts)}."

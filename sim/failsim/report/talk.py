@@ -14,7 +14,7 @@ Talk = Mapping[int, str]
 """What was taken for talk, by the line in which its paragraph begins."""
 
 NO_TALK: Talk = MappingProxyType({})
-TAKEN = "taken for talk"
+TAKEN = "ignored as commentary"
 
 
 def without(talk: Talk, unresolved: Iterable[Entry]) -> dict[int, str]:
@@ -26,7 +26,7 @@ def without(talk: Talk, unresolved: Iterable[Entry]) -> dict[int, str]:
 def show_talk(talk: Talk, out: Console) -> None:
     """Each sentence whole: what counts may stand at its end."""
     if talk:
-        say(out, "Taken for talk; if one of these does something, write it as a command:", hang=2)
+        say(out, "Ignored as commentary (if a line is a step, rewrite it as a command):", hang=2)
     for line, text in talk.items():
         say(out, f"line {line}: {text}", style="dim", indent=2, hang=2)
 
@@ -37,5 +37,5 @@ def talk_as_json(talk: Talk) -> dict[str, Any]:
 
 
 def talk_as_lines(talk: Talk, file: str) -> Iterator[str]:
-    """`change.txt:3:1: note: taken for talk: ...`, as compilers write it."""
+    """`change.txt:3:1: note: ignored as commentary: ...`, as compilers write it."""
     return (f"{file}:{line}:1: note: {TAKEN}: {text}" for line, text in talk.items())

@@ -12,7 +12,6 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import IO
 
 from failsim.history import events
-from failsim.history.account import Entry
 from failsim.history.events import AnyEvent, Change
 from failsim.history.verdict import Fate
 from failsim.judge.conditions import OwnerCondition
@@ -71,26 +70,29 @@ def signs(out: Console) -> dict[str, str]:
     return nice
 
 
-def show(verdict: Verdict, out: Console) -> None:
-    """The whole verdict: title, timeline, writes, anomalies, expectations."""
-    tell(verdict, out)
-    outcome(verdict, out)
-
-
-def tell(verdict: Verdict, out: Console) -> None:
+def tell(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
     """What happened: title, timeline, writes, anomalies, and what is not online at the end."""
     say(out, verdict.begin.scenario, style="bold")
     say(out, subtitle(verdict), style="dim")
     out.print()
-    timeline(verdict, out)
+    timeline(verdict, out, verbose=verbose)
     out.print()
     writes(verdict.told, out)
     for each in verdict.anomalies:
         node = f" on {each.node}" if each.node else ""
-        say(out, f"{each.kind} at {clock(each.at)}{node}: {each.detail}", style="yellow")
+        say(out, f"Anomaly ({each.kind}) at {clock(each.at)}{node}: {each.detail}", style="yellow", hang=2)
+    for line in end_state(verdict):
+        say(out, line, style="yellow", hang=2)
+
+
+def end_state(verdict: Verdict) -> Iterator[str]:
+    """A sentence for each resource that is not online at the end, with the registry value that stops its process."""
+    misfits = {each.resource: each.misfit for each in verdict.history if isinstance(each, events.ProcessEnded)}
     for name, found in verdict.resources.items():
         if found["state"] != "Online":
-            say(out, f"At the end {name} is {found['state']}.", style="yellow")
+            misfit = misfits.get(name)
+            why = "" if misfit is None else f" Its process crashes: {of_misfit(misfit)}."
+            yield f"{name} is {found['state']} at the end.{why}"
 
 
 def subtitle(verdict: Verdict) -> str:
@@ -99,32 +101,11 @@ def subtitle(verdict: Verdict) -> str:
     seed = "" if begin.seed is None else f", seed {begin.seed}"
     file = f"{verdict.file}: " if verdict.file else ""
     settings = f"profile {begin.profile}, policy {begin.policy}{seed}"
-    return f"{file}{len(begin.nodes)} nodes, {settings}, {clock(verdict.ended_at)}"
+    nodes = f"{len(begin.nodes)} node{'s' * (len(begin.nodes) > 1)}"
+    return f"{file}{nodes}, {settings}, {clock(verdict.ended_at)} simulated"
 
 
 NOTHING_EXPECTED = "Nothing was expected; 'expect:' in the scenario says what must hold."
-
-
-def outcome(verdict: Verdict, out: Console) -> None:
-    """Whether it is as expected, and what is not."""
-    sign = signs(out)
-    show_notes(verdict.not_reached, verdict.assumptions, out)
-    if not verdict.failures and not verdict.begin.expect.stated:
-        say(out, NOTHING_EXPECTED, style="yellow")
-    elif verdict.passed:
-        say(out, f"{sign['ok']} all expectations hold", style="green")
-    for failure in verdict.failures:
-        say(out, f"{sign['bad']} {failure}", style="bold red")
-    for line in verdict.undecided:
-        say(out, f"{sign['bad']} not decided: {line}", style="yellow", hang=2)
-
-
-def show_notes(not_reached: Iterable[Entry], assumptions: Iterable[Entry], out: Console) -> None:
-    """The commands that were not reached, and what the result assumes."""
-    for line in account.not_reached(not_reached):
-        say(out, line, style="yellow", hang=2)
-    for line in account.assumed(assumptions):
-        say(out, line, hang=2)
 
 
 def show_conditions(conditions: Iterable[OwnerCondition], out: Console) -> None:
@@ -149,7 +130,7 @@ def command(out: Console, text: str, *, indent: int = 6) -> None:
     """A command on a line of its own, never wrapped: it is there to be copied."""
     out.print(Text(" " * indent + printable(text, out), style="bold cyan"), soft_wrap=True)
     if printable(text, out).split() != text.split():
-        say(out, "Do not copy the line above: this output cannot show all its characters. Use --json.", indent=indent)
+        say(out, "Do not copy the line above: this console cannot show it exactly. Use --json.", indent=indent)
 
 
 def replay(out: Console, token: str, *, indent: int = 6) -> None:
@@ -239,23 +220,33 @@ def _write(write: WriteVerdict, name: str, out: Console) -> None:
     out.print(head, soft_wrap=True)
     for sentence in write.why:
         say(out, f"{sign['bullet']} {sentence}", indent=2, hang=2)
+    if write.advice or write.fate not in (Fate.LOST, Fate.STRANDED):  # the story of those ends with the fix
+        advice(write, out, indent=4)
+    out.print()
+
+
+def advice(write: WriteVerdict, out: Console, *, indent: int = 2) -> None:
+    """Print the fix for one write, with its commands if it has any."""
     if write.advice:
-        say(out, write.advised.heading(write.fate), indent=4, style="bold")
+        say(out, write.advised.heading(write.fate), indent=indent, style="bold")
         for line in write.advice:
             command(out, line)
-    elif write.fate not in (Fate.LOST, Fate.STRANDED) and write.advised.fix:  # the story of those ends with it
-        say(out, f"Fix: {write.advised.fix}.", indent=4, style="bold")
-    out.print()
+    elif write.advised.fix:
+        say(out, f"Fix: {write.advised.fix}.", indent=indent, style="bold")
 
 
 # --- the timeline -----------------------------------------------------------------------------------------------
 
 
-def timeline(verdict: Verdict, out: Console) -> None:
-    """What happened, a lane for each node and the quorum disk; in a narrow terminal one line each."""
+def timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
+    """What happened, a lane for each node and the quorum disk; in a narrow terminal one line each.
+
+    `verbose` adds membership and witness events, and the version numbers of checkpoints.
+    """
     fates = {write.id: write.fate for write in verdict.writes}
     shared = SHARED if verdict.begin.profile == "wsfc" else QUORUM
-    rows = [(at, lane or shared, text, style) for at, lane, text, style in _rows(verdict.history, fates)]
+    found = _rows(verdict.history, fates, verbose=verbose)
+    rows = [(at, lane or shared, text, style) for at, lane, text, style in found]
     lanes = [*verdict.begin.nodes, shared]
     if out.width < max(NARROW, 12 + 16 * len(lanes)):
         for at, lane, text, style in rows:
@@ -283,15 +274,16 @@ def timeline(verdict: Verdict, out: Console) -> None:
         out.print(row, soft_wrap=True)
 
 
-def _rows(history: Sequence[AnyEvent], fates: dict[int, Fate]) -> Iterator[tuple[int, str, str, str]]:
+def _rows(history: Sequence[AnyEvent], fates: dict[int, Fate], *, verbose: bool) -> Iterator[tuple[int, str, str, str]]:
     """Time, lane (`NOBODYS`: no node's), text and style of what is worth a line."""
     alike = Counter(_kind(event, fates) for event in history if isinstance(event, events.Write))
     followed = {cause for event in history for cause in event.because}
     followed |= {event.command for event in history if isinstance(event, events.Write)}
     called = _called(history)
+    names = {event.write: _target(event) for event in history if isinstance(event, events.Write)}
     begun = set()
     for event in history:
-        told = _told(event, fates, called)
+        told = _told(event, fates, called, names, verbose=verbose) or (_membership(event) if verbose else None)
         if told is not None and isinstance(event, events.Write) and alike[kind := _kind(event, fates)] > MANY:
             if kind in begun:
                 continue
@@ -302,7 +294,7 @@ def _rows(history: Sequence[AnyEvent], fates: dict[int, Fate]) -> Iterator[tuple
             yield event.at, event.node or NOBODYS if lane is None else lane, text, style
         if isinstance(event, events.Command) and event.status == 0 and event.id not in followed:  # it only asked
             answer = [" ".join(line.split()) for line in event.output.splitlines() if line.strip(" -")]
-            more = [f"and {len(answer) - MANY:,} lines more"] if len(answer) > MANY else []
+            more = [f"and {len(answer) - MANY:,} more lines"] if len(answer) > MANY else []
             for line in (*answer[:MANY], *more):
                 yield event.at, event.node or NOBODYS, line, "dim"
 
@@ -329,85 +321,99 @@ def _kind(event: events.Write, fates: dict[int, Fate]) -> tuple[int, Fate]:
     return event.command, fates[event.write]
 
 
+def _target(event: events.Write) -> str:
+    return event.key.name if event.value is None else event.value or "(default)"
+
+
 def _told(
-    event: AnyEvent, fates: dict[int, Fate], called: dict[tuple[str, KeyPath], str]
+    event: AnyEvent,
+    fates: dict[int, Fate],
+    called: dict[tuple[str, KeyPath], str],
+    names: dict[int, str],
+    *,
+    verbose: bool,
 ) -> tuple[str, str, str | None] | None:
     """What an event says in a lane, in which style, and in which lane if not its node's."""
+
+    def named(before: str, writes: tuple[int, ...]) -> str:
+        return before + enumerated(list(dict.fromkeys(names[write] for write in writes))) if writes else ""
+
+    def numbered(version: int) -> str:
+        return f" (version {version})" if verbose else ""
+
     match event:
         case events.Command(by=by, text=text, status=status):
             who = "" if by == events.OPERATOR else f"[{by}] "
-            failed = "" if status == 0 else f" (status {status})"
+            failed = "" if status == 0 else f" (exit code {status})"
             return f"{who}> {text}{failed}", "bold" if status == 0 else "magenta", None
         case events.Write(rejected=False):
-            name = event.key.name if event.value is None else event.value or "(default)"
-            done = (
-                "deleted" if event.change is Change.DELETE else "created" if event.data is None else event.data.show()
-            )
-            return f"{name} = {done}", STYLES[fates[event.write]], None
+            done = "deleted" if event.change is Change.DELETE else "created"
+            text = f"{_target(event)} {done if event.data is None else f'= {event.data.show()}'}"
+            return text, STYLES[fates[event.write]], None
         case events.ResourceState(resource=resource, state=state):
             return f"{resource} {state}", "green" if state == "Online" else "", None
         case events.Saved(resource=resource, version=version):
-            held = f" with write {_ids(event.writes)}" if event.writes else ""
-            return f"{resource}: version {version}{called[resource, event.key]} saved{held}", "blue", NOBODYS
+            saved = f"checkpoint{called[resource, event.key]} saved{numbered(version)}"
+            return f"{resource}: {saved}{named(' with ', event.writes)}", "blue", NOBODYS
         case events.WatchEnded(resource=resource, key=key):
-            return f"{resource}: {key.name} is captured no more, it was deleted", "bold red", None
+            return f"{resource}: key {key.name} was deleted and is no longer monitored", "bold red", None
         case events.SaveFailed(resource=resource):
-            return f"{resource}: save failed, {event.error.name}", "red", NOBODYS
+            return f"{resource}: checkpoint save failed, {event.error.name}", "red", NOBODYS
         case events.Restored(resource=resource, version=version, undone=undone):
-            lost = f", undoes write {_ids(undone)}" if undone else ""
-            of = called[resource, event.key]
-            return f"{resource}: version {version}{of} restored{lost}", "bold red" if undone else "blue", None
+            restored = f"checkpoint{called[resource, event.key]} restored{numbered(version)}"
+            return f"{resource}: {restored}{named(', reverts ', undone)}", "bold red" if undone else "blue", None
         case events.RestoreFailed(resource=resource):
-            return f"{resource}: restore failed, {event.error.name}", "red", None
+            return f"{resource}: checkpoint restore failed, {event.error.name}", "red", None
         case events.Merged(resource=resource, changes=changes):
-            return f"{resource}: {_changes(changes)} merged{_of(event.writes)}", "green", None
+            return f"{resource}: {_changes(changes)} merged{named(': ', event.writes)}", "green", None
         case events.Quarantined(resource=resource, changes=changes):
-            return f"{resource}: {_changes(changes)} kept aside{_of(event.writes)}", "magenta", NOBODYS
+            return f"{resource}: {_changes(changes)} quarantined{named(': ', event.writes)}", "magenta", NOBODYS
         case events.ProcessEnded(resource=resource, misfit=events.Misfit() as misfit):
-            return f"{resource} dies of {of_misfit(misfit)}", "bold red", None
+            return f"{resource} crashes: {of_misfit(misfit)}", "bold red", None
         case events.ProcessEnded(resource=resource, reason="terminated"):
-            return f"{resource} is terminated: it does not answer", "red", None
+            return f"{resource} is not responding and is terminated", "red", None
         case events.HiveReverted(to=to):
-            return f"registry falls back to its {to}", "red", None
+            state = "its last state on disk" if to == "flush" else "its initial state"
+            return f"registry reverts to {state}", "red", None
         case events.Fault(fault=fault, parameters=parameters):
-            named = " ".join(parameters.values())
-            return f"fault: {fault} {named}".rstrip(), "bold yellow", None
+            return " ".join(("fault:", fault, *parameters.values())).rstrip(), "bold yellow", None
         case events.NodeState(state=state):
             return f"node {state}", "yellow", None
         case events.GroupOwner(group=group, owner=owner):
             return f"{group} is owned by {owner}", "", None
-        case events.QuorumOwner(owner=owner):
-            return f"owned by {owner or 'nobody'}", "", NOBODYS
-        case events.Reservation(node=node, action="reset"):
-            return f"{node} resets the bus", "yellow", NOBODYS
-        case events.Reservation(node=node, action="refused"):
-            return f"refused to {node}", "yellow", NOBODYS
-        case events.Reservation(node=node, action="registered" | "defended" | "preempted" as action):
-            return f"witness {action} by {node}", "yellow", NOBODYS
-        case events.Votes(nodes=nodes, witness=witness):
-            return f"votes: {', '.join((*nodes, 'the witness') if witness else nodes)}", "", NOBODYS
-        case events.View(epoch=epoch, members=members):
-            return f"view {epoch}: {', '.join(members) or 'nobody'}", "", NOBODYS
         case events.CheckpointAdded(key=key):
             return f"checkpoint added: {key}", "blue", NOBODYS
         case events.CheckpointRemoved(key=key):
             return f"checkpoint removed: {key}", "blue", NOBODYS
         case events.ImageDamaged(resource=resource, version=version):
-            return f"{resource}: version {version} damaged", "red", NOBODYS
+            return f"{resource}: checkpoint damaged{numbered(version)}", "red", NOBODYS
         case events.EventLog(event_id=number, stamp=stamp, at=at):
-            stamped = "" if stamp == at else f", stamped {clock(stamp)}"
-            return f"event {number}{stamped}", "yellow", None
+            stamped = "" if stamp == at else f", with timestamp {clock(stamp)}"
+            return f"event {number} logged{stamped}", "yellow", None
+        case _:
+            return None
+
+
+def _membership(event: AnyEvent) -> tuple[str, str, str | None] | None:
+    """As `_told`, for the events of cluster membership, the quorum disk and the witness."""
+    match event:
+        case events.QuorumOwner(owner=owner):
+            return f"owned by {owner}" if owner else "no owner", "", NOBODYS
+        case events.Reservation(node=node, action="reset"):
+            return f"{node} resets the SCSI bus", "yellow", NOBODYS
+        case events.Reservation(node=node, action="refused"):
+            return f"reservation denied to {node}", "yellow", NOBODYS
+        case events.Reservation(node=node, action="registered"):
+            return f"{node} registers with the witness", "yellow", NOBODYS
+        case events.Reservation(node=node, action="defended" | "preempted" as action):
+            return f"witness {action} by {node}", "yellow", NOBODYS
+        case events.Votes(nodes=nodes, witness=witness):
+            return f"votes: {', '.join((*nodes, 'the witness') if witness else nodes)}", "", NOBODYS
+        case events.View(epoch=epoch, members=members):
+            return f"members (view {epoch}): {', '.join(members) or 'none'}", "", NOBODYS
         case _:
             return None
 
 
 def _changes(changes: tuple[events.LocalChange, ...]) -> str:
-    return "one local change" if len(changes) == 1 else f"{len(changes)} local changes"
-
-
-def _of(writes: tuple[int, ...]) -> str:
-    return f" (write {_ids(writes)})" if writes else ""
-
-
-def _ids(writes: tuple[int, ...]) -> str:
-    return enumerated([str(write) for write in writes])
+    return "1 local change" if len(changes) == 1 else f"{len(changes)} local changes"

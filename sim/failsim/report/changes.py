@@ -1,0 +1,115 @@
+"""Describes the registry changes of a procedure in one line each: the new value, and what it reverts to."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import NamedTuple
+
+from failsim.history import events
+from failsim.history.account import Location
+from failsim.history.ledger import Ledger, cell
+from failsim.history.verdict import Fate
+from failsim.judge.course import data_of
+from failsim.judge.everywhere import lacking
+from failsim.judge.telling import enumerated
+from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.registry import Value, as_typed, physical
+
+_UNKNOWN = object()
+"""The data of a checkpoint that was not collected."""
+
+
+class Described(NamedTuple):
+    """A registry change. `outcome` is its fate and cause, and `text` says what happens to the value."""
+
+    write: WriteVerdict
+    location: Location | None
+    outcome: str
+    text: str
+
+
+def described(verdict: Verdict) -> list[Described]:
+    """Every registry change of a run, in the order in which it was made."""
+    restored = _restored_data(verdict)
+    keys = defaultdict(set)
+    for write in verdict.writes:
+        keys[write.location, write.value].add(write.key)
+    found = []
+    for write in verdict.writes:
+        event = verdict.monitor.courses[write.id].event
+        name = event.value or "(default)"
+        if len(keys[write.location, write.value]) > 1:  # one line sets this name in several keys
+            name = f"{event.key.name}\\{name}"
+        outcome = f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
+        text = f"{_subject(event, name)}{_ending(verdict, write, restored)}"
+        found.append(Described(write, write.location, outcome, write.command if event.rejected else text))
+    return found
+
+
+def _subject(event: events.Write, name: str) -> str:
+    if event.data is not None:
+        return f"{name} = {event.data.show()}"
+    what = f"key {as_typed(event.key)}" if event.value is None else f"value {name}"
+    return f"{'deleted' if event.change is events.Change.DELETE else 'new'} {what}"
+
+
+def _ending(verdict: Verdict, write: WriteVerdict, restored: dict[int, object]) -> str:
+    course = verdict.monitor.courses[write.id]
+    event, deletes = course.event, course.event.change is events.Change.DELETE
+    match write.fate:
+        case Fate.LOST:
+            return f" {_reverts(event, restored.get(write.id, _UNKNOWN))}"
+        case Fate.STRANDED:
+            data = _checkpoint_data(verdict, write)
+            if data is _UNKNOWN or data == data_of(event):
+                return " does not follow a failover"
+            return f" {_reverts(event, data)} when {verdict.judged(write.id).resource} next starts on {write.node}"
+        case Fate.UNPROTECTED:
+            nodes = enumerated(lacking(verdict.monitor, event))
+            return f" {'still exists' if deletes else 'is missing'} on {nodes}" if nodes else " is not in a checkpoint"
+        case Fate.SUPERSEDED:
+            by = None if course.replaced is None else verdict.monitor.locations.get(course.replaced.command)
+            return f" is changed again {'later' if by is None else f'on {by}'}"
+        case Fate.PENDING:
+            return " is not saved yet"
+        case Fate.UNKNOWN:
+            return " may be reverted"
+        case _:
+            return ""
+
+
+def _reverts(event: events.Write, data: object) -> str:
+    """What happens to a change when `data` replaces it."""
+    if event.change is events.Change.DELETE:
+        return f"comes back as {data.show()}" if isinstance(data, Value) else "comes back"
+    if data is _UNKNOWN or data == data_of(event):
+        return "is overwritten"
+    return f"reverts to {data.show()}" if isinstance(data, Value) else "is deleted"
+
+
+def _restored_data(verdict: Verdict) -> dict[int, object]:
+    """For each lost write, the data in its place right after it was undone."""
+    undone = defaultdict(list)
+    for write, course in verdict.monitor.courses.items():
+        if course.undone is not None and verdict.judged(write).fate is Fate.LOST:
+            undone[course.undone.id].append(course.event)
+    ledger, found = Ledger(verdict.begin), dict[int, object]()
+    for each in verdict.history[1:] if undone else ():
+        ledger.take(each)
+        for event in undone.get(each.id, ()):
+            place = ledger.place_of(str(each.node or event.node), event.key)
+            if place.is_known(cell(event.key, event.value)):
+                found[event.write] = place.value_at(event.key, event.value)
+    return found
+
+
+def _checkpoint_data(verdict: Verdict, write: WriteVerdict) -> object:
+    """The data that the deciding checkpoint has in place of a write at the end."""
+    monitor, resource = verdict.monitor, verdict.judged(write.id).resource
+    event = monitor.courses[write.id].event
+    for place in monitor.covering(event):
+        image = monitor.newest.get(place)
+        if place[0] == resource and image is not None and image.is_known(cell(event.key, event.value)):
+            tree = image.tree.at(event.key.below(physical(place[1])))
+            return (tree is not None) if event.value is None else None if tree is None else tree.value(event.value)
+    return _UNKNOWN

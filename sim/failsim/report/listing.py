@@ -1,0 +1,121 @@
+"""Prints the findings of a procedure: one line for each, and each reason once for the findings that share it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from failsim.history.account import Entry, Location
+from failsim.judge.expectations import Subject
+from failsim.judge.telling import MANY
+from failsim.judge.verdict import Verdict
+from failsim.report import account
+from failsim.report.changes import described
+from failsim.report.findings import placed
+from failsim.report.reasons import Reason, reason, rejection
+from failsim.report.terminal import STYLES, printable, say
+from rich.console import Console
+from rich.text import Text
+
+
+class Row(NamedTuple):
+    """One line of the list: `file:line: kind: text`. `label` is that of the step that it belongs to."""
+
+    location: Location | None
+    kind: str
+    text: str
+    style: str = "yellow"
+    reason: Reason = Reason()
+    label: str = ""
+
+
+def failing_rows(verdict: Verdict) -> Iterator[Row]:
+    """The changes that do not survive, and then the other failures."""
+    for write, location, outcome, text in described(verdict):
+        if not write.survives:
+            yield Row(location, outcome, text, "bold red", reason(verdict, write), write.label or "")
+    rejected = verdict.monitor.rejected_changes()
+    for failure in verdict.failed:
+        if failure.subject is Subject.COMMANDS:
+            for command, _ in rejected:
+                if verdict.monitor.locations.get(command.id) == failure.location:
+                    why = rejection(verdict, command.id)
+                    yield Row(failure.location, "rejected", command.text, "bold red", why, failure.name)
+        elif failure.write is None:
+            yield Row(failure.location, "failed", str(failure), "bold red", label=failure.name)
+
+
+def surviving_rows(verdict: Verdict) -> Iterator[Row]:
+    """The changes that survive."""
+    for write, location, outcome, text in described(verdict):
+        if write.survives:
+            yield Row(location, outcome, text, STYLES[write.fate])
+
+
+def warning_rows(verdict: Verdict) -> Iterator[Row]:
+    """The changes that may be mistakes."""
+    return (Row(location, "warning", text) for _, location, text in account.warnings(verdict))
+
+
+class Listing:
+    """Prints rows for one file. Unless `verbose`, it shortens long lists of changes that have the same outcome."""
+
+    def __init__(self, file: str, out: Console, *, verbose: bool) -> None:
+        self._file, self._out, self._verbose = file, out, verbose
+
+    def changes(self, rows: Iterable[Row]) -> None:
+        """Print groups of rows, each followed by its reason and an empty line."""
+        groups: dict[Reason, list[Row]] = {}
+        omitted: dict[str, list[Row]] = {}
+        seen: Counter[str] = Counter()
+        for row in dict.fromkeys(rows):
+            seen[row.kind] += 1
+            if self._verbose or seen[row.kind] <= MANY:
+                groups.setdefault(row.reason, []).append(row)
+            else:
+                omitted.setdefault(row.kind, []).append(row)
+        for number, (why, group) in enumerate(groups.items(), 1):
+            for row in group:
+                self._row(row)
+            for kind, more in omitted.items() if number == len(groups) else ():
+                text = f"... and {len(more):,} more: {kind}{_on_lines(more)}. --verbose lists them all."
+                say(self._out, text, style=more[0].style, hang=4)
+            self._out.print()
+            for line in why.lines(len(group)):
+                say(self._out, line)
+            if why.sentences:
+                self._out.print()
+
+    def entries(self, kind: str, entries: Iterable[Entry]) -> None:
+        """Print every command of an account, and below neighbors that share them, the reason and the remedy."""
+        groups: dict[tuple[str, str], dict[Row, None]] = {}
+        for each in entries:
+            groups.setdefault((each.why, each.remedy), {})[Row(each.location, kind, each.text)] = None
+        for (why, remedy), rows in groups.items():
+            for row in rows:
+                self._row(row)
+            say(self._out, f"Reason: {why}", indent=2, hang=2)
+            if remedy:  # it may contain an option to copy
+                self._out.print(Text(printable(f"  Hint: {remedy}", self._out)), soft_wrap=True)
+        if groups:
+            self._out.print()
+
+    def _row(self, row: Row) -> None:
+        """Never wrapped, so that editors and `findstr` see one line."""
+        where, text = self._file, row.text
+        if row.location is not None and row.location.line:
+            file, line, text = placed(row.location, text, self._file)
+            where = f"{file}:{line}"
+        parts = ((f"{where}: ", "bold"), (row.kind, row.style), (f": {text}", ""))
+        self._out.print(Text.assemble(*((printable(part, self._out), style) for part, style in parts)), soft_wrap=True)
+
+
+def _on_lines(rows: Sequence[Row]) -> str:
+    """` on lines 3-5, 8`, or only the first and last if there are many ranges."""
+    known = {row.location.main_line for row in rows if row.location is not None}
+    firsts, lasts = ([each for each in sorted(known) if each + side not in known] for side in (-1, 1))
+    spans = [str(first) if first == last else f"{first}-{last}" for first, last in zip(firsts, lasts, strict=True)]
+    if len(spans) > MANY:
+        return f" between lines {firsts[0]} and {lasts[-1]}"
+    return f" on line{'s' * (len(known) > 1)} {', '.join(spans)}" if known else ""

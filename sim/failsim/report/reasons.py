@@ -1,0 +1,136 @@
+"""Explains why a procedure's change does not survive, by line numbers and names instead of simulated times.
+
+Changes with the same explanation get equal `Reason`s, so that a report can print it once for all of them.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from failsim.history import events
+from failsim.history.verdict import Cause, Fate
+from failsim.judge.course import ONLINE, PENDING, Course
+from failsim.judge.doubts import of_another_cluster
+from failsim.judge.verdict import Verdict, WriteVerdict
+
+_CHANGES = "\0"
+"""Marks where a sentence says "this change" or "these changes"."""
+
+_SENTENCES = {
+    Cause.WATCH_ENDED: "The checkpointed key is deleted while {resource} is online. The cluster then stops monitoring "
+    "the key and does not save {changes}.",
+    Cause.UNFLUSHED: "{node} loses power before it writes {changes} to disk, and no checkpoint has a copy.",
+    Cause.SHARED_KEY: "Several resources checkpoint the same key, and not all of them save {changes}.",
+    Cause.CHECKPOINT_DAMAGED: "The cluster saves {changes}, but the checkpoint of {resource} is damaged later.",
+    Cause.RESTORE_FAILED: "The cluster saves {changes}, but fails to restore the checkpoint of {resource} "
+    "(event 1024).",
+    Cause.CHECKPOINT_ROLLED_BACK: "The checkpoint of {resource} is later saved from a node that lacks {changes}.",
+    Cause.SAVE_FAILED: "The cluster fails to save {changes} in the checkpoint of {resource}.",
+    Cause.PENDING_EDIT: "{resource} is still starting or stopping, so the cluster does not save {changes}.",
+    Cause.WRONG_NODE: "{node} is a passive node ({owner} owns {resource}), so the cluster does not save {changes}.",
+}
+
+
+class Reason(NamedTuple):
+    """The sentences that explain a finding."""
+
+    sentences: tuple[str, ...] = ()
+
+    def lines(self, changes: int) -> list[str]:
+        """The sentences, worded for this number of changes."""
+        return [each.replace(_CHANGES, "this change" if changes == 1 else "these changes") for each in self.sentences]
+
+
+def reason(verdict: Verdict, write: WriteVerdict) -> Reason:
+    """Why a write does not survive."""
+    course, judged = verdict.monitor.courses[write.id], verdict.judged(write.id)
+    event, resource = course.event, judged.resource
+    if write.fate is Fate.REJECTED:
+        return rejection(verdict, event.command)
+    if write.fate is Fate.UNPROTECTED:
+        missing = f"No checkpoint covers {write.key}, so a failover does not copy {_CHANGES} to another node."
+        return Reason(tuple(filter(None, (missing, of_another_cluster(verdict.begin, event.key)))))
+    if write.fate is Fate.SUPERSEDED:
+        unsaved = f"Even without the later change, {_CHANGES} would not survive a failover."
+        if resource is None or not course.distance(resource):
+            return Reason((unsaved,))
+        state, owner = course.situation(resource)
+        away = Cause.WRONG_NODE if state in (ONLINE, *PENDING) and owner != event.node else Cause.OFFLINE_EDIT
+        cause = Cause.PENDING_EDIT if course.distance(resource) == 1 else away
+        return Reason((_not_saved(verdict, course, resource, cause), unsaved))
+    if resource is None or verdict.monitor.in_database(event.key):
+        return Reason(tuple(each for each in verdict.story(write.id, advice=False)[1:] if each != write.doubt))
+    if write.cause is None:
+        return Reason((f"The simulation ends before the cluster saves {_CHANGES}.",))
+    first = _not_saved(verdict, course, resource, write.cause)
+    if write.fate is Fate.UNKNOWN:
+        unread = f"The contents of the checkpoint are unknown, because {resource} was offline at the start."
+        return Reason((first, unread, f"To find out, bring {resource} online and collect the cluster again."))
+    return Reason((first, *_restore(verdict, course, resource, write.cause)))
+
+
+def rejection(verdict: Verdict, command: int) -> Reason:
+    """The error with which a command fails."""
+    error, location = verdict.monitor.refused[command], verdict.monitor.locations.get(command)
+    where = "" if location is None else f" on {location}"
+    return Reason((f"The command{where} fails with error {error.number} ({error.name}).",))
+
+
+def _not_saved(verdict: Verdict, course: Course, resource: str, cause: Cause) -> str:
+    node = course.event.node
+    if cause is Cause.OFFLINE_EDIT:
+        return f"{resource} {_offline(verdict, course, resource)}, so the cluster does not save {_CHANGES}."
+    if cause is not Cause.UNSAVED:
+        owner = course.situation(resource)[1]
+        return _SENTENCES[cause].format(resource=resource, node=node, owner=owner, changes=_CHANGES)
+    if not verdict.begin.engine["saves_on_change"]:
+        return f"The cluster does not save {_CHANGES} while {resource} is online ('saves_on_change' is false)."
+    gone = course.outrun.get(resource)
+    what = f"{resource} stops" if gone is None else f"{resource} fails"
+    return f"{f'{node} goes down' if isinstance(gone, events.NodeState) else what} before the cluster saves {_CHANGES}."
+
+
+def _offline(verdict: Verdict, course: Course, resource: str) -> str:
+    """Since when a resource is not online, as the predicate of a sentence."""
+    if course.situation(resource)[0] == "Failed":
+        return "is in the Failed state"
+    states = verdict.reading.states[resource]
+    before = [at for at, _ in states.changes(0) if at < verdict.reading.writes[course.event.write][0]]
+    since = None
+    while before and states.at(before[-1]) != ONLINE:
+        since = before.pop()
+    line = None if since is None else _line_behind(verdict, verdict.history[since])
+    return "is offline" if line is None else f"is offline from {line}"
+
+
+def _restore(verdict: Verdict, course: Course, resource: str, cause: Cause) -> tuple[str, ...]:
+    """The restore that reverts a change, or that will."""
+    undone, node = course.undone, course.event.node
+    if isinstance(undone, events.Restored):
+        line = _line_behind(verdict, undone)
+        restores = "the cluster restores its old checkpoint"
+        if line is None:
+            return (f"When {undone.resource} comes online on {undone.node}, {restores}.",)
+        name = "it" if cause is Cause.OFFLINE_EDIT and undone.resource == resource else undone.resource
+        there = "" if cause is Cause.OFFLINE_EDIT else f" on {undone.node}"
+        subject = line.capitalize() if line.startswith("line ") else line
+        return (f"{subject} brings {name} online{there}, and {restores}.",)
+    if undone is None and cause is not Cause.RESTORE_FAILED:
+        return (f"Wherever {resource} next comes online, the cluster restores its old checkpoint.",)
+    if isinstance(undone, events.HiveReverted) and cause is not Cause.UNFLUSHED:
+        return (f"The only copy is lost when {node} loses {'power' if undone.to == 'flush' else 'its disk'}.",)
+    return ()
+
+
+def _line_behind(verdict: Verdict, event: events.Event) -> str | None:
+    """The line whose command led to an event. None if a failure did, or if no line did."""
+    monitor, causes = verdict.monitor, set(event.because)
+    while causes:
+        latest = verdict.history[max(causes) - 1]
+        if isinstance(latest, events.Command):
+            location = monitor.locations.get(latest.id)
+            return str(location) if location is not None and location.line else None
+        if isinstance(latest, events.Fault) or (isinstance(latest, events.ResourceState) and latest.state == "Failed"):
+            return None
+        causes = (causes - {latest.id}) | set(latest.because)
+    return None
