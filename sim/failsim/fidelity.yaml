@@ -1,11 +1,11 @@
-# The fidelity ledger: one row for each clause of behaviour that the code implements (sim/failsim/report/fidelity.py).
+# The fidelity ledger: one entry for each behavior that failsim implements (sim/failsim/report/fidelity.py).
 # Checked by tests/quality/test_fidelity.py; `python sim/docs/generated.py` writes its page.
 
 chapters:
   - title: The checkpoint engine
     clauses:
       - id: key-specified-is-saved
-        statement: 'A key that is specified for a resource is checkpointed at once.'
+        statement: 'A key is saved as soon as it is added to a resource as a checkpoint.'
         source: ['fact 1', 'KB 174070']
         strength: documented
         code: [failsim.checkpoint.engine.add_checkpoint]
@@ -13,16 +13,16 @@ chapters:
           - tests/stories/test_engine.py::test_a_key_is_watched_then_saved_and_listed_only_when_durable
           - scenarios/checkpoint-added.yaml
       - id: listed-when-durable
-        statement: 'A checkpoint enters the resource''s list only when its first image is durable.'
+        statement: 'A checkpoint appears in the resource''s list only after its first save is safely on disk.'
         source: ['our default']
         strength: assumed
         code: [failsim.checkpoint.engine.add_checkpoint]
         pins:
           - tests/stories/test_engine.py::test_a_key_is_watched_then_saved_and_listed_only_when_durable
           - tests/stories/test_engine.py::test_a_first_save_that_fails_leaves_nothing_behind
-        fixed: 'the other order leaves a listed key without an image after a crash, which no document describes'
+        fixed: 'otherwise a crash could leave a listed key with no checkpoint file, which no documentation describes'
       - id: restore-before-online
-        statement: 'Every checkpoint of a resource is restored on the node that hosts it before the resource''s own start.'
+        statement: 'All of a resource''s checkpoints are restored on the owner node before the resource starts.'
         source: ['fact 5', 'MS-CMRP 3.1.4.3.1.21', 'MS-CMRP 3.1.4.3.1.28', 'MS-CMRP 3.1.4.3.1.29']
         strength: MUST
         code: [failsim.checkpoint.engine.before_online, failsim.cluster.resource.BringOnline]
@@ -31,7 +31,7 @@ chapters:
           - scenarios/restore-at-online.yaml
           - scenarios/merely-conforming.yaml
       - id: restore-whatever-obligations
-        statement: 'The restore before online is made by an engine that does no more than the protocol demands.'
+        statement: 'Even a checkpoint engine that meets only the protocol''s minimum restores checkpoints before a resource comes online.'
         source: ['MS-CMRP 3.1.4.3.1.21']
         strength: MUST
         code: [failsim.checkpoint.engine.before_online, failsim.checkpoint.obligations.CONFORMING]
@@ -46,7 +46,7 @@ chapters:
           - tests/stories/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
           - scenarios/merely-conforming.yaml
       - id: save-on-change
-        statement: 'A change below a registered key while its resource is online is written to the checkpoint on the quorum device.'
+        statement: 'A change under a checkpointed key is saved to the quorum disk if the resource is online.'
         source: ['fact 1', 'KB 174070', 'MS-CMRP 3.1.4.3.1.21']
         strength: SHOULD
         code: [failsim.checkpoint.engine.save_on_change, failsim.driver.images.SaveOnChange]
@@ -56,7 +56,7 @@ chapters:
           - scenarios/saves-on-change.yaml
           - scenarios/saves-only-at-offline.yaml
       - id: save-at-offline
-        statement: 'Before Server 2008, when a resource is brought offline, all its checkpoints are saved.'
+        statement: 'Before Windows Server 2008, all of a resource''s checkpoints are saved when it is taken offline.'
         source: ['fact 1', 'KB 174070', 'KB 199756']
         strength: documented
         code: [failsim.checkpoint.engine.after_offline]
@@ -65,7 +65,7 @@ chapters:
           - scenarios/saved-at-offline.yaml
           - scenarios/saves-on-change.yaml
       - id: no-save-at-offline
-        statement: 'From Server 2008 on nothing is saved at offline: what no notice has saved by then is not captured.'
+        statement: 'In Windows Server 2008 and later, taking a resource offline saves nothing. A change that raised no notification stays unsaved.'
         source: ['fact 178', 'fact 176', 'fact 150']
         strength: assumed
         code: [failsim.checkpoint.obligations.MONITORING]
@@ -73,7 +73,7 @@ chapters:
           - tests/stories/test_measured.py::test_under_wsfc_nothing_is_kept_by_a_save_at_offline
         set: 'engine: saves_on_offline'
       - id: watch-ends-with-its-key
-        statement: 'A checkpointed key that is deleted while it is watched, and made again, is captured no more, without a word.'
+        statement: 'If a monitored key is deleted and recreated, the cluster silently stops saving changes to it.'
         source: ['fact 150']
         strength: observed
         code: [failsim.driver.node_registries.end_watches]
@@ -81,16 +81,16 @@ chapters:
           - tests/stories/test_measured.py::test_a_key_made_anew_is_captured_no_more_and_the_next_node_gets_the_old_value
           - tests/stories/test_measured.py::test_so_does_one_that_an_imported_file_deletes_and_makes_again
       - id: watch-begins-anew
-        statement: 'It is captured again once the resource has come online there anew, or its checkpoint was added anew.'
+        statement: 'Monitoring of a recreated key resumes when the resource next comes online on that node, or when the checkpoint is added again.'
         source: ['fact 150']
         strength: assumed
         code: [failsim.checkpoint.engine.before_online, failsim.checkpoint.engine.add_checkpoint]
         pins:
           - tests/stories/test_measured.py::test_it_is_captured_again_from_the_next_online_on
           - tests/stories/test_measured.py::test_a_checkpoint_that_is_added_anew_captures_what_is_there
-        fixed: 'inferred: both open the key; the measurement did not try it'
+        fixed: 'this is inferred, because both actions open the key; the published experiment did not test it'
       - id: watch-ends-before-2008
-        statement: 'Before Server 2008 the watch ends with its key as well; the save at offline takes along what stands there.'
+        statement: 'Before Windows Server 2008, deleting a key also ends its monitoring, but its contents are still saved when the resource goes offline.'
         source: ['fact 150', 'fact 1']
         strength: assumed
         code: [failsim.driver.node_registries.end_watches]
@@ -98,7 +98,7 @@ chapters:
           - tests/stories/test_measured.py::test_before_2008_the_save_at_offline_takes_it_along_and_a_crash_does_not
         set: 'engine: saves_on_offline'
       - id: whole-tree-is-saved
-        statement: 'A save stores the whole tree of the key, not the change.'
+        statement: 'A save stores the whole key and its subkeys, not only the change.'
         source: ['fact 3', 'MSDN checkpointing']
         strength: documented
         code: [failsim.checkpoint.engine.save]
@@ -106,7 +106,7 @@ chapters:
           - tests/laws/test_saves.py::test_an_image_holds_what_stood_when_its_save_started
           - scenarios/torn-transaction.yaml
       - id: tree-is-recursive
-        statement: 'A checkpoint holds recursively all values and subkeys below its key.'
+        statement: 'A checkpoint contains all values and subkeys under its key, recursively.'
         source: ['fact 6', 'MS-CMRP 3.1.1.1.1.1']
         strength: MUST
         code: [failsim.checkpoint.engine.save, failsim.registry.registry.Registry.save_key]
@@ -123,7 +123,7 @@ chapters:
           - scenarios/helpful-tool.yaml
           - scenarios/maintenance-window.yaml
       - id: image-at-start
-        statement: 'That overwrites a change of equal data too where the image, which nobody has read, holds something else: the fate is unknown.'
+        statement: 'A restore can also overwrite an offline edit that sets a value to its current data. If the checkpoint''s contents are unknown, the edit''s fate is unknown.'
         source: ['fact 4', 'MSDN checkpointing']
         strength: documented
         code: [failsim.judge.fate.judge]
@@ -131,7 +131,7 @@ chapters:
           - tests/stories/test_offline_at_start.py::test_an_edit_that_equals_an_image_that_nobody_has_read_is_not_known
           - scenarios/unread-checkpoint.yaml
       - id: restore-replaces
-        statement: 'A restore replaces the whole subtree: what was added locally vanishes.'
+        statement: 'A restore replaces the whole subtree and deletes anything that was added locally.'
         source: ['fact 7', 'KB 188674', 'winreg RegRestoreKey']
         strength: observed
         code: [failsim.registry.registry.Registry.restore_key]
@@ -140,7 +140,7 @@ chapters:
           - scenarios/vanished-subkey.yaml
           - scenarios/resurrected-value.yaml
       - id: restore-on-the-new-node
-        statement: 'At a move the tree is restored on the new node before the resource comes online there.'
+        statement: 'When a group moves, checkpoints are restored on the new owner node before the resource comes online there.'
         source: ['fact 5', 'MSDN checkpointing']
         strength: documented
         code: [failsim.cluster.group.MoveGroup, failsim.checkpoint.engine.before_online]
@@ -148,23 +148,23 @@ chapters:
           - scenarios/restore-at-online.yaml
           - scenarios/application-updates-itself.yaml
       - id: restore-at-restart
-        statement: 'A restart after a failure is an online like any other: the checkpoints are restored first.'
+        statement: 'Checkpoints are also restored before a failed resource is restarted.'
         source: ['fact 5', 'MS-CMRP 3.1.4.3.1.21']
         strength: MUST
         code: [failsim.cluster.resource.Recover.restart, failsim.cluster.resource.BringOnline]
         pins:
           - scenarios/restart-after-failure.yaml
       - id: watch-after-restore
-        statement: 'The watch is opened after the restore, since an open handle could make the restore fail.'
+        statement: 'Monitoring starts after the restore, because an open handle could make the restore fail.'
         source: ['fact 104', 'our default']
         strength: assumed
         code: [failsim.checkpoint.engine.before_online]
         pins:
           - tests/stories/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
           - scenarios/edit-while-coming-online.yaml
-        fixed: 'the other order makes every restore fail where the handle is open'
+        fixed: 'in the opposite order, the open handle would make every restore fail'
       - id: rearm-then-read
-        statement: 'The engine arms the watch again before it reads the key, so that no change slips between.'
+        statement: 'The checkpoint engine requests the next change notification before it reads the key, so it misses no change.'
         source: ['fact 100', 'fact 101']
         strength: documented
         code: [failsim.checkpoint.engine.save_on_change]
@@ -173,7 +173,7 @@ chapters:
           - tests/registry/test_watches.py::test_no_change_escapes_an_engine_that_rearms_before_it_reads
           - scenarios/changes-come-twice.yaml
       - id: save-latency
-        statement: 'A save on change starts at once and takes a time that no document gives.'
+        statement: 'A save starts immediately after a change. Its duration is not documented.'
         source: ['fact 13', 'fact 142']
         strength: assumed
         code: [failsim.driver.world.World, failsim.cluster.profile.TIMERS]
@@ -182,7 +182,7 @@ chapters:
           - scenarios/not-yet-saved.yaml
         set: 'timing: checkpoint_save'
       - id: restore-latency
-        statement: 'A restore takes a time that no document gives.'
+        statement: 'A restore takes time. Its duration is not documented.'
         source: ['fact 13']
         strength: assumed
         code: [failsim.driver.world.World, failsim.cluster.profile.TIMERS]
@@ -190,7 +190,7 @@ chapters:
           - scenarios/restart-after-failure.yaml
         set: 'timing: checkpoint_restore'
       - id: changes-coalesce
-        statement: 'Changes during a save lead to one more save after it.'
+        statement: 'Changes made during a save trigger one more save after it finishes.'
         source: ['fact 142', 'our default']
         strength: assumed
         code: [failsim.checkpoint.engine.save_on_change]
@@ -199,7 +199,7 @@ chapters:
           - scenarios/changes-come-twice.yaml
         set: 'timing: checkpoint_save'
       - id: image-is-of-the-start
-        statement: 'An image holds what stood when its save started.'
+        statement: 'A checkpoint contains the key as it was when the save started.'
         source: ['our default']
         strength: assumed
         code: [failsim.checkpoint.engine.save]
@@ -207,7 +207,7 @@ chapters:
           - tests/laws/test_saves.py::test_an_image_holds_what_stood_when_its_save_started
         set: 'timing: checkpoint_save'
       - id: failed-save-is-retried
-        statement: 'A failed save is tried again after a while or at the next change, until the watch is closed.'
+        statement: 'A failed save is retried after a delay or at the next change, for as long as the key is monitored.'
         source: ['fact 41', 'fact 142']
         strength: assumed
         code: [failsim.checkpoint.engine.save_on_change]
@@ -216,40 +216,40 @@ chapters:
           - scenarios/quorum-disk-recovers.yaml
         set: 'timing: checkpoint_retry'
       - id: failed-save-event
-        statement: 'A failed save is logged as event 1080, the nearest documented one.'
+        statement: 'A failed save is logged as event 1080, the closest documented event.'
         source: ['fact 41', 'KB 251284']
         strength: assumed
         code: [failsim.checkpoint.engine.log_save_failed]
         pins:
           - tests/stories/test_engine.py::test_a_save_at_offline_that_fails_is_reported_and_the_next_one_made
           - scenarios/full-quorum-disk.yaml
-        fixed: 'a log entry must have a number, and no document has one for this'
+        fixed: 'an event needs an ID, and none is documented for this case'
       - id: failed-save-stops-nothing
-        statement: 'A failing save never stops the resource.'
+        statement: 'A failed save never stops the resource.'
         source: ['our default']
         strength: assumed
         code: [failsim.checkpoint.engine.save_on_change, failsim.checkpoint.engine.after_offline]
         pins:
           - scenarios/full-quorum-disk.yaml
           - tests/stories/test_engine.py::test_a_save_at_offline_that_fails_is_reported_and_the_next_one_made
-        fixed: 'nothing is documented to fail, and stopping a service for its copy would be a new fault'
+        fixed: 'no resource failure is documented, and stopping the service would introduce a new fault'
       - id: offline-waits-for-saves
-        statement: 'Going offline stops the watch and waits for a save in flight before it saves.'
+        statement: 'When a resource goes offline, monitoring stops and any save in progress finishes before the final save starts.'
         source: ['fact 144', 'our default']
         strength: assumed
         code: [failsim.checkpoint.engine.after_offline]
         pins:
           - tests/stories/test_engine.py::test_offline_stops_watching_waits_for_saves_in_flight_then_saves_all
-        fixed: 'of two saves of one checkpoint at a time chance would decide which stays'
+        fixed: 'if two saves of one checkpoint overlapped, the result would be unpredictable'
       - id: save-after-process-stopped
-        statement: 'The save at offline is taken after the process has stopped and before the state is Offline.'
+        statement: 'The final save happens after the process stops and before the resource''s state becomes Offline.'
         source: ['fact 144', 'KB 174070']
         strength: assumed
         code: [failsim.cluster.resource.TakeOffline]
         pins:
           - scenarios/saved-at-offline.yaml
           - scenarios/dependent-service.yaml
-        fixed: 'a process that still runs could change the key after its image was taken'
+        fixed: 'a running process could change the key after it was saved'
       - id: no-save-on-failure
         statement: 'When a resource fails, its checkpoints are not saved.'
         source: ['fact 73', 'fact 143']
@@ -261,16 +261,16 @@ chapters:
           - scenarios/saves-on-failure.yaml
         set: 'engine: saves_on_failure'
       - id: no-save-on-kill
-        statement: 'Killing the cluster service or the node saves nothing.'
+        statement: 'No checkpoints are saved when the Cluster service is killed or the node crashes.'
         source: ['fact 81', 'fact 143']
         strength: assumed
         code: [failsim.driver.nodes.stop_service]
         pins:
           - scenarios/killed-service.yaml
           - scenarios/fast-crash.yaml
-        fixed: 'nobody is left who could save'
+        fixed: 'no process remains that could save them'
       - id: first-image-from-owner
-        statement: 'The first image of a key of an offline resource, added or there when time starts, is taken from the node that owns its group.'
+        statement: 'An offline resource''s first checkpoint is taken from the owner node, whether it is added during the simulation or exists at the start.'
         source: ['fact 148', 'fact 31']
         strength: assumed
         code: [failsim.driver.cluster_commands.ChangeList, failsim.driver.run._form]
@@ -278,9 +278,9 @@ chapters:
           - tests/stories/test_engine.py::test_a_key_of_an_offline_resource_is_not_watched
           - tests/stories/test_offline_at_start.py::test_an_edit_is_undone_by_the_next_online
           - scenarios/laggard.yaml
-        fixed: 'the recovery tool does the same (ClusRecHelp), and no other node is documented'
+        fixed: 'the recovery tool does the same (ClusRecHelp), and no documentation mentions another node'
       - id: add-twice
-        statement: 'Adding a key that is checkpointed already fails with ERROR_ALREADY_EXISTS.'
+        statement: 'Adding a key that is already checkpointed fails with ERROR_ALREADY_EXISTS.'
         source: ['fact 16', 'MSDN clusctl-resource-add-registry-checkpoint']
         strength: documented
         code: [failsim.checkpoint.engine.add_checkpoint]
@@ -288,16 +288,16 @@ chapters:
           - tests/stories/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: add-absent-key
-        statement: 'Adding a key that is not there fails with ERROR_FILE_NOT_FOUND.'
+        statement: 'Adding a checkpoint for a key that does not exist fails with ERROR_FILE_NOT_FOUND.'
         source: ['fact 20', 'fact 146']
         strength: assumed
         code: [failsim.checkpoint.engine.add_checkpoint]
         pins:
           - tests/stories/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
-        fixed: 'the number is opening the key''s own'
+        fixed: 'opening the key returns this error'
       - id: add-leading-backslash
-        statement: 'A key with a leading backslash is refused.'
+        statement: 'Adding a checkpoint fails if the key has a leading backslash.'
         source: ['fact 15', 'MSDN clusctl-resource-add-registry-checkpoint']
         strength: documented
         code: [failsim.driver.cluster_commands._list, failsim.scenario.loader.load]
@@ -305,15 +305,15 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
       - id: add-leading-backslash-number
-        statement: 'That refusal is ERROR_INVALID_PARAMETER.'
+        statement: 'The error for a leading backslash is ERROR_INVALID_PARAMETER.'
         source: ['fact 15', 'fact 146']
         strength: assumed
         code: [failsim.driver.cluster_commands._list]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
-        fixed: 'an error must have a number, and the page gives none'
+        fixed: 'the documentation gives no error code, so failsim chooses one'
       - id: add-accepted-when-writable
-        statement: 'Adding and removing a checkpoint is accepted as long as the node that owns the group is a member.'
+        statement: 'Checkpoints can be added and removed while the group''s owner node is an active cluster member.'
         source: ['fact 19', 'MS-CMRP 3.1.4.3.1.21', 'MS-CMRP 3.1.4.3.1.22']
         strength: MUST
         code: [failsim.driver.cluster_commands._list]
@@ -321,13 +321,13 @@ chapters:
           - tests/stories/test_clauses.py::test_checkpoint_commands_need_the_node_that_owns_the_group
           - scenarios/checkpoint-added.yaml
       - id: add-refused-without-owner
-        statement: 'Where that node cannot be reached it is refused with ERROR_HOST_NODE_NOT_AVAILABLE.'
+        statement: 'If the owner node is unreachable, adding or removing a checkpoint fails with ERROR_HOST_NODE_NOT_AVAILABLE.'
         source: ['fact 125']
         strength: assumed
         code: [failsim.driver.cluster_commands._list]
         pins:
           - tests/stories/test_clauses.py::test_checkpoint_commands_need_the_node_that_owns_the_group
-        fixed: 'the registry that would be saved is out of reach, and no document names the number'
+        fixed: 'the registry to save is unreachable, and no error code is documented'
       - id: not-the-database
         statement: 'A key in the cluster database cannot be checkpointed.'
         source: ['fact 23', 'KB 174070']
@@ -336,7 +336,7 @@ chapters:
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
-        fixed: 'the database is on every member already, and the number follows fact 15'
+        fixed: 'every active node already has the database; the error code is the one in fact 15'
       - id: remove-unlisted
         statement: 'Removing a key that is not checkpointed fails with ERROR_FILE_NOT_FOUND.'
         source: ['fact 17', 'MS-CMRP 3.1.4.3.1.22']
@@ -346,7 +346,7 @@ chapters:
           - tests/stories/test_engine.py::test_a_removed_checkpoint_is_no_longer_watched
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: remove-takes-image
-        statement: 'Removing a checkpoint ends its watch, its entry and its image.'
+        statement: 'Removing a checkpoint stops monitoring the key and deletes the list entry and the checkpoint file.'
         source: ['fact 8', 'our default']
         strength: assumed
         code: [failsim.checkpoint.engine.remove_checkpoint]
@@ -354,47 +354,47 @@ chapters:
           - tests/stories/test_engine.py::test_a_removed_checkpoint_is_no_longer_watched
           - tests/crashes/test_store.py::test_an_absent_and_a_removed_checkpoint_are_not_found
           - scenarios/remove-edit-add.yaml
-        fixed: 'the documents say it of deleting the resource, and an image in no list could never be used'
+        fixed: 'this is documented for deleting a resource, and an unlisted file could never be used'
       - id: removed-meanwhile
-        statement: 'A checkpoint removed while others are restored is neither restored nor watched.'
+        statement: 'A checkpoint that is removed while others are being restored is not restored or monitored.'
         source: ['our default']
         strength: assumed
         code: [failsim.checkpoint.engine.still_listed]
         pins:
           - tests/stories/test_engine.py::test_a_checkpoint_removed_meanwhile_is_neither_restored_nor_watched
           - tests/stories/test_engine.py::test_an_image_that_is_removed_while_it_is_read_is_not_restored
-        fixed: 'a file in no list is nobody''s'
+        fixed: 'an unlisted checkpoint file belongs to no resource'
       - id: list-checkpoints
-        statement: 'The list of a resource''s checkpoints can be asked for.'
+        statement: 'A resource''s checkpoints can be listed.'
         source: ['fact 18', 'MS-CMRP 3.1.4.3.1.23']
         strength: MUST
         code: [failsim.driver.listings.of_resource]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: nested-keys
-        statement: 'Nested keys are allowed; each has its own image, restored in the order of file numbers.'
+        statement: 'Nested keys can be checkpointed. Each has a separate file, and the files are restored in numerical order.'
         source: ['fact 21', 'fact 145']
         strength: assumed
         code: [failsim.checkpoint.engine.add_checkpoint, failsim.cluster.database.listed]
         pins:
           - tests/stories/test_clauses.py::test_nested_keys_have_an_image_each_restored_in_the_order_of_their_numbers
-        fixed: 'the order decides only inside an overlap, and the numbers are the one order that is stored'
+        fixed: 'the order matters only where keys overlap, and the file numbers are the only stored order'
       - id: shared-keys
-        statement: 'Two resources that checkpoint one key roll each other''s values back.'
+        statement: 'Two resources that checkpoint the same key revert each other''s changes.'
         source: ['fact 10', 'fact 136', 'MSDN checkpointing']
         strength: documented
         code: [failsim.checkpoint.engine.before_online]
         pins:
           - scenarios/shared-key.yaml
       - id: disk-has-no-checkpoints
-        statement: 'A Physical Disk has no registry checkpoints: a scenario states none, and none is added (error 5068).'
+        statement: 'A Physical Disk resource cannot have registry checkpoints. A scenario cannot declare one, and adding one fails with error 5068.'
         source: ['fact 2', 'fact 22']
         strength: assumed
         code: [failsim.scenario.loader.load, failsim.driver.cluster_commands.ask]
         pins:
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
           - tests/stories/test_clauses.py::test_a_disk_takes_no_checkpoint
-        fixed: 'the quorum resource must not depend on what lies on itself; no document decides it'
+        fixed: 'the quorum resource must not depend on files that it stores itself; no rule is documented'
       - id: delete-deletes-checkpoints
         statement: 'Deleting a resource deletes its checkpoints and their files.'
         source: ['fact 8', 'MSDN checkpointing']
@@ -403,7 +403,7 @@ chapters:
         pins:
           - tests/stories/test_setup.py::test_deleting_a_resource_deletes_its_checkpoints_and_their_files
       - id: any-type
-        statement: 'Checkpoints are given to Generic Service and Generic Application alike.'
+        statement: 'Both Generic Service and Generic Application resources can have checkpoints.'
         source: ['fact 2', 'KB 174070']
         strength: documented
         code: [failsim.cluster.plan.ResourceType]
@@ -411,7 +411,7 @@ chapters:
           - tests/laws/test_saves.py::test_the_engine_never_loses_an_acknowledged_save
           - scenarios/online-edit.yaml
       - id: restore-failed-event
-        statement: 'A restore that fails is event 1024, in the product''s words.'
+        statement: 'A failed restore logs event 1024, with the same text as in Windows Server.'
         source: ['fact 37', 'KB 316772']
         strength: documented
         code: [failsim.checkpoint.engine.log_restore_failed]
@@ -419,7 +419,7 @@ chapters:
           - tests/stories/test_engine.py::test_a_key_held_open_is_event_1024
           - scenarios/open-regedit.yaml
       - id: restore-failed-goes-on
-        statement: 'After event 1024 the resource goes on to come online with what is there.'
+        statement: 'After event 1024, the resource still comes online and uses the node''s local values.'
         source: ['fact 38', 'KB 188674']
         strength: observed
         code: [failsim.checkpoint.engine.restore]
@@ -427,25 +427,25 @@ chapters:
           - tests/stories/test_engine.py::test_a_missing_image_is_event_1024_and_the_resource_goes_on
           - scenarios/open-regedit.yaml
       - id: image-missing
-        statement: 'A missing or unreadable image is event 1024, and the local key is left alone.'
+        statement: 'A missing or unreadable checkpoint file logs event 1024, and the local key is not changed.'
         source: ['fact 147', 'KB 316772']
         strength: assumed
         code: [failsim.checkpoint.engine.restore]
         pins:
           - tests/stories/test_engine.py::test_a_missing_image_is_event_1024_and_the_resource_goes_on
           - tests/crashes/test_store.py::test_an_absent_and_a_removed_checkpoint_are_not_found
-        fixed: 'there is nothing that could be restored'
+        fixed: 'there is nothing to restore'
       - id: image-damaged
-        statement: 'A damaged image is event 1024, and the last good one is restored.'
+        statement: 'A damaged checkpoint file logs event 1024, and the last good checkpoint is restored.'
         source: ['our default', 'fact 147']
         strength: assumed
         code: [failsim.checkpoint.engine.restore, failsim.checkpoint.store.load]
         pins:
           - tests/stories/test_engine.py::test_a_damaged_image_is_said_and_the_last_good_one_used
           - scenarios/damaged-checkpoint.yaml
-        fixed: 'the store keeps the image before the newest for this; the product may have none'
+        fixed: 'failsim keeps the previous checkpoint for this purpose; Windows Server might not'
       - id: held-open
-        statement: 'A key that another process holds open makes the restore fail.'
+        statement: 'A restore fails if another process has the key open.'
         source: ['fact 39', 'KB 316772', 'winreg RegRestoreKey']
         strength: documented
         code: [failsim.registry.registry.Registry.restore_key, failsim.checkpoint.engine.restore]
@@ -453,7 +453,7 @@ chapters:
           - tests/registry/test_registry.py::test_a_restore_fails_while_the_key_or_one_below_is_held_open
           - scenarios/open-regedit.yaml
       - id: stale-values-win
-        statement: 'After a failed restore the next save writes the stale local values over the good image.'
+        statement: 'After a failed restore, the next save overwrites the good checkpoint with the outdated local values.'
         source: ['fact 131']
         strength: assumed
         code: [failsim.checkpoint.engine.after_offline, failsim.checkpoint.engine.save_on_change]
@@ -461,15 +461,15 @@ chapters:
           - scenarios/open-regedit.yaml
         set: 'engine: saves_on_offline'
       - id: key-gone-at-save
-        statement: 'A checkpointed key that is gone cannot be saved, and its image stays.'
+        statement: 'A checkpointed key that has been deleted cannot be saved, and its existing checkpoint is kept.'
         source: ['our default']
         strength: assumed
         code: [failsim.checkpoint.engine.save]
         pins:
           - tests/stories/test_engine.py::test_a_checkpointed_key_that_is_gone_cannot_be_saved
-        fixed: 'an empty image would delete the key on every node'
+        fixed: 'an empty checkpoint would delete the key on every node'
       - id: saves-nothing-unregistered
-        statement: 'What lies below no checkpoint is not taken along by a failover.'
+        statement: 'Values outside checkpointed keys are not copied to the new owner node in a failover.'
         source: ['fact 134', 'KB 245211']
         strength: observed
         code: [failsim.judge.fate.judge]
@@ -477,14 +477,14 @@ chapters:
           - scenarios/key-next-door.yaml
           - scenarios/too-much-registered.yaml
       - id: same-on-every-node
-        statement: 'A value below no checkpoint that is the same on every node that can own the service outlives a failover.'
+        statement: 'A value outside checkpointed keys survives a failover if it is the same on every possible owner node.'
         source: ['fact 49', 'KB 290651', 'KB 237541']
         strength: documented
         code: [failsim.judge.everywhere.is_everywhere]
         pins:
           - tests/judge/test_everywhere.py::test_equal_on_every_node_that_can_own_it_is_kept
       - id: restore-raises-no-save
-        statement: 'The engine''s own restore raises no save, and a reg restore is not noticed.'
+        statement: 'A checkpoint restore does not trigger a save, and the cluster does not detect changes made by reg restore.'
         source: ['fact 103', 'fact 132', 'winreg RegNotifyChangeKeyValue']
         strength: documented
         code: [failsim.registry.registry.Registry.restore_key]
@@ -493,7 +493,7 @@ chapters:
           - scenarios/reg-restore-online.yaml
           - scenarios/saved-at-offline.yaml
       - id: policy-overwrite
-        statement: 'By default a restore overwrites local changes without asking.'
+        statement: 'By default, a restore overwrites local changes without warning.'
         source: ['fact 4', 'MSDN checkpointing']
         strength: documented
         code: [failsim.checkpoint.policy.Policy, failsim.checkpoint.engine.restore]
@@ -501,7 +501,7 @@ chapters:
           - tests/laws/test_policies.py::test_the_default_is_what_the_product_does
           - scenarios/offline-edit.yaml
       - id: policy-quarantine
-        statement: 'A policy beyond the product keeps aside what a restore undoes.'
+        statement: 'The quarantine policy, which exists only in failsim, saves reverted changes to an undo file.'
         source: ['our default']
         strength: assumed
         code: [failsim.checkpoint.policy.reconcile, failsim.checkpoint.engine.keep_aside]
@@ -510,7 +510,7 @@ chapters:
           - scenarios/quarantined-edit.yaml
         set: 'policy: quarantine'
       - id: policy-merge
-        statement: 'A policy beyond the product merges local changes into the image first.'
+        statement: 'The merge policy, which exists only in failsim, merges local changes into the checkpoint before the restore.'
         source: ['our default']
         strength: assumed
         code: [failsim.checkpoint.policy.reconcile, failsim.checkpoint.engine.save_merged]
@@ -520,17 +520,17 @@ chapters:
           - scenarios/merge-conflict.yaml
         set: 'policy: merge'
       - id: policy-base
-        statement: 'What a node restored or saved last lies in a hive of its own right below HKLM, flushed with the rest.'
+        statement: 'For these policies, each node keeps the data that it last restored or saved in a separate hive directly under HKLM. That hive is flushed with the rest of the registry.'
         source: ['fact 96', 'our default']
         strength: assumed
         code: [failsim.checkpoint.policy.base_key, failsim.checkpoint.engine.save_keeping_base]
         pins:
           - tests/laws/test_policies.py::test_the_library_loses_nothing_without_a_trace
         set: 'policy: merge'
-  - title: The store on the quorum disk
+  - title: Checkpoint storage on the quorum disk
     clauses:
       - id: folder-per-resource
-        statement: 'Images lie in a folder named by the resource''s GUID below MSCS.'
+        statement: 'Checkpoint files are stored under MSCS, in a folder named after the resource''s GUID.'
         source: ['fact 26', 'TechNet cc736599']
         strength: documented
         code: [failsim.checkpoint.store.Slot, failsim.driver.quorum_disk.QuorumStore]
@@ -538,7 +538,7 @@ chapters:
           - tests/cli/test_command_line.py::test_images_are_put_into_an_empty_folder
           - tests/crashes/test_store.py::test_an_image_is_a_hive_for_ordinary_tools
       - id: file-numbers
-        statement: 'Images are named 0000000N.CPT with N from 1.'
+        statement: 'Checkpoint files are named 0000000N.CPT, where N starts at 1.'
         source: ['fact 27']
         strength: documented
         code: [failsim.cluster.database.file_number, failsim.checkpoint.store.Slot]
@@ -546,34 +546,34 @@ chapters:
           - tests/cli/test_command_line.py::test_images_are_put_into_an_empty_folder
           - tests/crashes/test_store.py::test_an_image_is_a_hive_for_ordinary_tools
       - id: image-is-a-hive
-        statement: 'An image is a regf hive that ordinary tools open.'
+        statement: 'A checkpoint file is a registry hive (regf) that standard tools can open.'
         source: ['fact 29']
         strength: assumed
         code: [failsim.checkpoint.image.encode]
         pins:
           - tests/crashes/test_store.py::test_an_image_is_a_hive_for_ordinary_tools
           - tests/hives/test_agreement.py::test_every_tool_reads_the_images_of_the_library
-        fixed: 'the format is not documented, and a hive is what RegSaveKey writes'
+        fixed: 'the format is not documented, and RegSaveKey writes hives'
       - id: save-is-atomic
-        statement: 'A save is atomic and durable: after a crash the store holds the old or the new image whole.'
+        statement: 'A save is atomic and durable. After a crash, either the complete old checkpoint or the complete new one exists.'
         source: ['our default']
         strength: assumed
         code: [failsim.checkpoint.store.save]
         pins:
           - tests/crashes/test_crashes.py::test_every_crash_of
           - tests/crashes/test_sectors.py::test_every_subset_of_sectors
-        fixed: 'the promise of our own store; the product''s is not documented'
+        fixed: 'failsim''s store guarantees this; the behavior of Windows Server is not documented'
       - id: last-good-image
-        statement: 'Of a damaged image the last good one is used and the damaged file kept aside.'
+        statement: 'If a checkpoint file is damaged, the last good checkpoint is used and the damaged file is preserved.'
         source: ['our default']
         strength: assumed
         code: [failsim.checkpoint.store.load]
         pins:
           - tests/crashes/test_store.py::test_the_last_good_image_is_used_and_the_damaged_one_kept_aside
           - scenarios/damaged-checkpoint.yaml
-        fixed: 'the promise of our own store; the product''s is not documented'
+        fixed: 'failsim''s store guarantees this; the behavior of Windows Server is not documented'
       - id: fencing
-        statement: 'An owner whose quorum disk was claimed by another node has its saves refused and stops its service.'
+        statement: 'After another node claims the quorum disk, the previous owner''s saves are rejected and it stops its Cluster service.'
         source: ['fact 44', 'fact 79']
         strength: assumed
         code: [failsim.driver.quorum_disk.QuorumStore, failsim.driver.world.World]
@@ -581,17 +581,17 @@ chapters:
           - tests/crashes/test_owners.py::test_the_loser_s_cluster_service_stops
           - tests/crashes/test_owners.py::test_an_owner_that_was_overtaken_is_refused_and_told_by_whom
           - scenarios/node-that-wakes.yaml
-        fixed: 'the epochs of the store stand in for the reservation; that nobody unfenced writes is documented'
+        fixed: 'failsim models the disk reservation with an ownership counter (epoch); it is documented that a node without the reservation cannot write'
       - id: no-quorum-no-save
-        statement: 'Without the quorum disk there is nowhere to save to or restore from.'
+        statement: 'Without the quorum disk, checkpoints cannot be saved or restored.'
         source: ['fact 90', 'KB 258078']
         strength: assumed
         code: [failsim.driver.quorum_disk.QuorumStore]
         pins:
           - scenarios/quorum-disk-gone.yaml
-        fixed: 'the documents imply it'
+        fixed: 'the documentation implies it'
       - id: disk-full
-        statement: 'A quorum disk that refuses to be written lets saves fail.'
+        statement: 'Saves fail while the quorum disk is not writable.'
         source: ['fact 92', 'KB 251284']
         strength: documented
         code: [failsim.simulated.disk.QuorumDisk, failsim.checkpoint.engine.log_save_failed]
@@ -599,18 +599,18 @@ chapters:
           - scenarios/full-quorum-disk.yaml
           - scenarios/quorum-disk-recovers.yaml
       - id: one-transfer
-        statement: 'The quorum disk makes one transfer at a time, first come first served.'
+        statement: 'The quorum disk handles one transfer at a time, in order of arrival.'
         source: ['our default']
         strength: assumed
         code: [failsim.simulated.disk.QuorumDisk]
         pins:
           - scenarios/not-yet-saved.yaml
           - tests/laws/test_saves.py::test_the_engine_never_loses_an_acknowledged_save
-        fixed: 'the disk is one; what a transfer takes can be set'
+        fixed: 'there is only one disk; the duration of a transfer is configurable'
   - title: Resources
     clauses:
       - id: resource-states
-        statement: 'A resource is Online, Offline, Failed, or pending either way.'
+        statement: 'A resource is Online, Offline, Failed, OnlinePending, or OfflinePending.'
         source: ['fact 58', 'MSDN clusresource-state']
         strength: documented
         code: [failsim.cluster.state.State]
@@ -618,16 +618,16 @@ chapters:
           - tests/laws/test_saves.py::test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: one-place
-        statement: 'A resource is online on one node at a time, the owner of its group.'
+        statement: 'A resource is online on only one node at a time: the owner node of its group.'
         source: ['our default', 'fact 70']
         strength: assumed
         code: [failsim.cluster.resource.BringOnline]
         pins:
           - tests/laws/test_saves.py::test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time
           - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
-        fixed: 'it is what the product is for'
+        fixed: 'this is the purpose of a failover cluster'
       - id: dependency-order-online
-        statement: 'What a resource depends on comes online first.'
+        statement: 'A resource''s dependencies come online before it does.'
         source: ['fact 71', 'KB 171791']
         strength: documented
         code: [failsim.cluster.resource.BringOnline]
@@ -636,22 +636,22 @@ chapters:
           - tests/stories/test_setup.py::test_a_dependency_orders_from_the_moment_it_is_added
           - scenarios/dependent-service.yaml
       - id: offline-is-of-the-named
-        statement: 'Taking a resource offline makes offline the persistent state of that resource alone, not of its dependents.'
+        statement: 'Taking a resource offline sets the persistent state of only that resource to offline, not that of its dependents.'
         source: ['fact 156', 'fact 157', 'MS-CMRP 3.1.4.1.19']
         strength: documented
         code: [failsim.driver.cluster_commands._resource]
         pins:
           - tests/stories/test_as_documented.py::test_a_dependent_may_bring_back_what_somebody_took_offline
       - id: dependent-brings-its-needs
-        statement: 'A dependent that comes online with its group may bring what it needs online, though somebody took that offline: documents disagree, and an unseeded run does it.'
+        statement: 'When a group comes online, a dependent resource might start a dependency that an administrator took offline. The sources disagree; a run without a seed starts it.'
         source: ['fact 158']
         strength: assumed
         code: [failsim.cluster.effects.MayBring]
         pins:
           - tests/stories/test_as_documented.py::test_a_dependent_may_bring_back_what_somebody_took_offline
-        fixed: 'a sweep draws both, a check explores both'
+        fixed: 'failsim sweep samples both behaviors, and failsim check explores both'
       - id: disabled-service
-        statement: 'A Generic Service whose key says Start 4 on its node does not start: error 1058, and the resource fails.'
+        statement: 'A Generic Service that is disabled on its node (Start = 4) does not start. The resource fails with error 1058.'
         source: ['KB 290651']
         strength: documented
         code: [failsim.cluster.application.disabled]
@@ -666,7 +666,7 @@ chapters:
           - scenarios/dependent-service.yaml
           - tests/stories/test_setup.py::test_a_dependency_orders_from_the_moment_it_is_added
       - id: dependency-in-group
-        statement: 'A resource depends on resources of its own group only.'
+        statement: 'A resource can depend only on resources in the same group.'
         source: ['fact 71', 'KB 171791']
         strength: documented
         code: [failsim.scenario.loader.load, failsim.cluster.setup.AddDependency]
@@ -674,14 +674,14 @@ chapters:
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: failed-dependency
-        statement: 'When a resource fails its dependents are taken offline, and brought back after its restart.'
+        statement: 'When a resource fails, its dependents are taken offline. They are brought online again after it restarts.'
         source: ['fact 71', 'KB 171791']
         strength: documented
         code: [failsim.cluster.resource.Recover]
         pins:
           - tests/stories/test_clauses.py::test_dependents_are_taken_offline_with_a_failure_and_come_back_after_the_restart
       - id: online-time
-        statement: 'A resource takes a time to come online.'
+        statement: 'A resource takes time to come online.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.resource.BringOnline]
@@ -689,7 +689,7 @@ chapters:
           - scenarios/edit-while-coming-online.yaml
         set: 'timing: resource_online'
       - id: offline-time
-        statement: 'A resource takes a time to go offline.'
+        statement: 'A resource takes time to go offline.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.resource.TakeOffline]
@@ -697,7 +697,7 @@ chapters:
           - scenarios/dependent-service.yaml
         set: 'timing: resource_offline'
       - id: looks-alive
-        statement: 'The Resource Monitor asks LooksAlive every 5 s and finds a process that has died.'
+        statement: 'The Resource Monitor runs the LooksAlive check every 5 s, which detects a process that has exited.'
         source: ['fact 63', 'MSDN resource-types-looksalivepollinterval']
         strength: documented
         code: [failsim.cluster.resource.PollResource]
@@ -705,7 +705,7 @@ chapters:
           - scenarios/restart-after-failure.yaml
           - tests/laws/test_beats.py::test_the_library_is_the_same_with_every_beat_simulated
       - id: poll-interval-of-type
-        statement: 'A poll interval of 0xFFFFFFFF on a resource is the resource type''s.'
+        statement: 'A poll interval of 0xFFFFFFFF means that the resource uses the interval of its resource type.'
         source: ['fact 63']
         strength: documented
         code: [failsim.driver.polls.poll]
@@ -713,29 +713,29 @@ chapters:
           - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: is-alive
-        statement: 'IsAlive asks more closely every 60 s, and finds a process that hangs.'
+        statement: 'The more thorough IsAlive check runs every 60 s and detects a hung process.'
         source: ['fact 63', 'MSDN resource-types-isalivepollinterval']
         strength: documented
         code: [failsim.cluster.resource.PollResource, failsim.cluster.conditions.Unwell]
         pins:
           - scenarios/hung-service.yaml
       - id: hung-looks-alive
-        statement: 'A process that hangs is there, and content LooksAlive.'
+        statement: 'A hung process still exists, so it passes the LooksAlive check.'
         source: ['fact 62', 'fact 63']
         strength: assumed
         code: [failsim.cluster.conditions.ProcessGone]
         pins:
           - scenarios/hung-service.yaml
-        fixed: 'what a hang is to LooksAlive is the resource DLL''s own matter'
+        fixed: 'each resource DLL decides whether LooksAlive detects a hang'
       - id: pending-timeout
-        statement: 'A pending resource that reports nothing for PendingTimeout (180 s) is terminated, and has failed.'
+        statement: 'A pending resource that reports no status within the pending timeout (PendingTimeout, 180 s) is terminated and marked as failed.'
         source: ['fact 64', 'MSDN resources-pendingtimeout']
         strength: documented
         code: [failsim.cluster.resource.BringOnline, failsim.cluster.resource.TakeOffline]
         pins:
           - scenarios/pending-timeout.yaml
       - id: pending-reports-nothing
-        statement: 'A process reports nothing while it comes online or goes offline, so that the timeout is a cap on the whole.'
+        statement: 'A process reports no progress while it starts or stops, so the pending timeout limits the whole operation.'
         source: ['fact 64']
         strength: assumed
         code: [failsim.cluster.resource.BringOnline, failsim.cluster.state.Process]
@@ -743,21 +743,21 @@ chapters:
           - scenarios/pending-timeout.yaml
         set: 'timing: pending_timeout'
       - id: restart-delay
-        statement: 'A restart waits for RestartDelay, which before Server 2012 is none.'
+        statement: 'A restart waits for RestartDelay. There is no delay before Windows Server 2012.'
         source: ['fact 66', 'MSDN resources-restartdelay']
         strength: documented
         code: [failsim.cluster.resource.Recover.restart]
         pins:
           - tests/stories/test_clauses.py::test_a_restart_waits_for_its_delay
       - id: retry-period
-        statement: 'A resource that stays failed is tried again after RetryPeriodOnFailure, if one is set.'
+        statement: 'A resource that remains failed is retried after RetryPeriodOnFailure, if that property is set.'
         source: ['fact 66', 'MSDN resources-retryperiodonfailure']
         strength: documented
         code: [failsim.cluster.resource.Recover.retry]
         pins:
           - tests/stories/test_clauses.py::test_a_resource_that_stays_failed_is_tried_again_where_that_is_set
       - id: retry-never
-        statement: 'Before Server 2008 a resource that stays failed is never tried again, unless that is set.'
+        statement: 'Before Windows Server 2008, a resource that remains failed is not retried unless RetryPeriodOnFailure is set.'
         source: ['KB 228923']
         strength: documented
         code: [failsim.cluster.properties.resource_default]
@@ -765,7 +765,7 @@ chapters:
           - tests/stories/test_clauses.py::test_a_resource_that_stays_failed_is_tried_again_where_that_is_set
           - scenarios/ping-pong.yaml
       - id: application-needs
-        statement: 'A process reads its keys at its start, and dies of a value that does not fit.'
+        statement: 'A process reads its registry keys at startup and crashes if a value is invalid.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.application.Need]
@@ -773,7 +773,7 @@ chapters:
           - scenarios/ping-pong.yaml
         set: 'scenario: needs'
       - id: application-reads-always
-        statement: 'A process that reads its keys at each change dies as soon as one is wrong.'
+        statement: 'A process that rereads its keys after every change crashes as soon as a value is invalid.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.application.Reads]
@@ -781,7 +781,7 @@ chapters:
           - scenarios/ping-pong-cured.yaml
         set: 'scenario: reads'
       - id: restart-action
-        statement: 'RestartAction is none, restart, or restart and then fail the group over, which is the default.'
+        statement: 'RestartAction has three settings: do not restart, restart only, or restart and then fail over the group (the default).'
         source: ['fact 65', 'MSDN resources-restartaction']
         strength: documented
         code: [failsim.cluster.resource.Recover]
@@ -789,21 +789,21 @@ chapters:
           - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
           - scenarios/restart-after-failure.yaml
       - id: restart-threshold
-        statement: 'A resource is restarted RestartThreshold times (3) within RestartPeriod (900 s), then its group fails over.'
+        statement: 'A resource is restarted up to RestartThreshold times (3) within RestartPeriod (900 s). After that, its group fails over.'
         source: ['fact 65', 'MSDN resources-restartthreshold', 'MSDN resources-restartperiod']
         strength: documented
         code: [failsim.cluster.resource.Recover, failsim.cluster.resource.LetFailureLapse, failsim.cluster.properties.resource_default]
         pins:
           - tests/stories/test_clauses.py::test_three_restarts_and_the_fourth_failure_moves_the_group
       - id: one-restart
-        statement: 'From Server 2008 on it is restarted once within that time.'
+        statement: 'In Windows Server 2008 and later, a resource is restarted once within RestartPeriod.'
         source: ['KB 947712', 'KB 228923']
         strength: documented
         code: [failsim.cluster.profiles.wsfc.WSFC]
         pins:
           - tests/stories/test_clauses.py::test_from_2008_on_the_second_failure_moves_the_group
       - id: threshold-before-group
-        statement: 'A group fails over only when one resource has used up its threshold and affects the group.'
+        statement: 'A group fails over only when a resource exceeds its restart threshold and is set to affect the group.'
         source: ['fact 68', 'KB 197047']
         strength: documented
         code: [failsim.cluster.resource.Recover.fail_over]
@@ -811,7 +811,7 @@ chapters:
           - tests/stories/test_clauses.py::test_three_restarts_and_the_fourth_failure_moves_the_group
           - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
       - id: initiate-failure
-        statement: 'Initiate Failure fails a resource at once.'
+        statement: 'Initiate Failure fails a resource immediately.'
         source: ['fact 68', 'KB 197047']
         strength: documented
         code: [failsim.driver.cluster_commands._resource]
@@ -819,7 +819,7 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_a_failing_resource_does_not_drive_its_group_to_a_node_that_may_not_host_it
       - id: fail-online-only
-        statement: 'Initiate Failure of a resource that is not online is refused with ERROR_RESMON_INVALID_STATE.'
+        statement: 'Initiate Failure returns ERROR_RESMON_INVALID_STATE if the resource is not online.'
         source: ['MS-CMRP 3.1.4.1.17', 'fact 125']
         strength: MUST
         code: [failsim.driver.cluster_commands._resource]
@@ -827,22 +827,22 @@ chapters:
           - tests/stories/test_clauses.py::test_only_what_is_online_can_be_failed
           - tests/stories/test_clauses.py::test_what_is_on_its_way_refuses_the_way_back
       - id: offline-of-failed
-        statement: 'Taking a failed resource offline is answered with ERROR_RESOURCE_FAILED, and it is not brought online any more.'
+        statement: 'Taking a failed resource offline returns ERROR_RESOURCE_FAILED, and the cluster stops trying to bring it online.'
         source: ['MS-CMRP 3.1.4.1.19']
         strength: MUST
         code: [failsim.driver.cluster_commands._resource]
         pins:
           - tests/stories/test_clauses.py::test_a_failed_resource_that_is_taken_offline_is_left_alone
       - id: stays-failed
-        statement: 'Until its whole group goes offline or moves, or it is brought online, it stays Failed.'
+        statement: 'A failed resource that is taken offline stays Failed until its whole group goes offline or moves, or until it is brought online.'
         source: ['MS-CMRP 3.1.4.1.19']
         strength: assumed
         code: [failsim.driver.cluster_commands._resource]
         pins:
           - tests/stories/test_clauses.py::test_a_failed_resource_that_is_taken_offline_is_left_alone
-        fixed: 'only a successful completion is said to end in Offline'
+        fixed: 'the protocol specifies the Offline state only for a call that succeeds'
       - id: event-1069
-        statement: 'A resource that fails is event 1069.'
+        statement: 'A resource failure logs event 1069.'
         source: ['fact 45', 'page learn.microsoft.com/windows-server/failover-clustering/system-events']
         strength: documented
         code: [failsim.cluster.resource.HandleFailure]
@@ -851,23 +851,23 @@ chapters:
           - scenarios/restart-after-failure.yaml
           - scenarios/saves-on-failure.yaml
       - id: event-1254
-        statement: 'A group that has failed over too often is event 1254.'
+        statement: 'A group that exceeds its failover threshold logs event 1254.'
         source: ['fact 45', 'page learn.microsoft.com/windows-server/failover-clustering/system-events']
         strength: documented
         code: [failsim.cluster.resource.Recover.fail_over]
         pins:
           - tests/stories/test_clauses.py::test_a_failure_is_told_in_the_words_of_its_generation
       - id: event-1254-before-2008
-        statement: 'It is the same number before Server 2008.'
+        statement: 'Versions before Windows Server 2008 also log event 1254 for an exceeded failover threshold.'
         source: ['fact 45']
         strength: assumed
         code: [failsim.cluster.resource.Recover.fail_over]
         pins:
           - tests/stories/test_clauses.py::test_a_failure_is_told_in_the_words_of_its_generation
           - scenarios/ping-pong.yaml
-        fixed: 'a log entry must have a number, and no document of that generation has one'
+        fixed: 'an event needs an ID, and none is documented for those versions'
       - id: by-command-stays-offline
-        statement: 'A resource taken offline by command stays offline across moves and failovers.'
+        statement: 'A resource that a command took offline stays offline across moves and failovers.'
         source: ['fact 156', 'fact 157', 'MS-CMRP 3.1.4.1.19']
         strength: documented
         code: [failsim.cluster.group.OnlineGroup]
@@ -875,7 +875,7 @@ chapters:
           - scenarios/stranded.yaml
           - scenarios/stranded-then-lost.yaml
       - id: properties
-        statement: 'Common and private properties have their documented names, and are numbers or texts.'
+        statement: 'Common and private properties have their documented names, and their values are numbers or strings.'
         source: ['fact 61', 'fact 62', 'MSDN generic-service-private-properties']
         strength: documented
         code: [failsim.cluster.database.COMMON, failsim.cluster.database.PRIVATE]
@@ -883,21 +883,21 @@ chapters:
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: property-range
-        statement: 'A property beyond its documented range is refused.'
+        statement: 'A property value outside its documented range is rejected.'
         source: ['fact 65', 'fact 67']
         strength: documented
         code: [failsim.scenario.cluster_exe.property_value]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: property-defaults
-        statement: 'Properties that nobody has set are shown with their documented defaults.'
+        statement: 'Properties that have not been set show their documented defaults.'
         source: ['fact 63', 'fact 64', 'fact 65', 'fact 66', 'fact 67']
         strength: documented
         code: [failsim.driver.listings.of_resource, failsim.driver.listings.of_group, failsim.cluster.properties.resource_default, failsim.cluster.properties.group_default]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: service-name
-        statement: 'The service of a Generic Service is named by ServiceName.'
+        statement: 'The ServiceName property identifies the service that a Generic Service resource runs.'
         source: ['fact 61', 'MSDN generic-service-private-properties']
         strength: documented
         code: [failsim.cluster.plan.ClusterPlan.service_name]
@@ -905,14 +905,14 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - scenarios/started-by-hand.yaml
       - id: service-of-sql-server
-        statement: 'An instance of SQL Server runs as MSSQLSERVER or MSSQL$INSTANCE, its agent as SQLSERVERAGENT or SQLAgent$INSTANCE.'
+        statement: 'A SQL Server instance runs as MSSQLSERVER or MSSQL$INSTANCE, and its agent runs as SQLSERVERAGENT or SQLAgent$INSTANCE.'
         source: ['fact 188']
         strength: documented
         code: [failsim.history.resource_types.service_of]
         pins:
           - tests/stories/test_resource_types.py::test_the_service_of_an_instance_is_stopped_behind_the_clusters_back
       - id: other-types
-        statement: 'Types other than a disk and a Generic Application come and go like a Generic Service.'
+        statement: 'Resource types other than disks and Generic Application start and stop like a Generic Service.'
         source: ['fact 187', 'our default']
         strength: assumed
         code: [failsim.history.resource_types.ResourceType]
@@ -920,21 +920,21 @@ chapters:
           - tests/stories/test_resource_types.py::test_every_type_of_the_product_comes_and_goes
         set: 'scenario: type'
       - id: started-by-hand
-        statement: 'A service started from the Services panel runs on local values, and the cluster does not know of it.'
+        statement: 'A service started from the Services console uses the node''s local values, and the cluster does not know that it is running.'
         source: ['fact 53', 'fact 140', 'KB 188674', 'KB 238063']
         strength: documented
         code: [failsim.driver.cluster_commands._service, failsim.scenario.net_exe.parse]
         pins:
           - scenarios/started-by-hand.yaml
       - id: delete-online
-        statement: 'An online resource cannot be deleted, and says so by ERROR_IO_PENDING.'
+        statement: 'Deleting an online resource fails with ERROR_IO_PENDING.'
         source: ['fact 72', 'KB 258629']
         strength: observed
         code: [failsim.cluster.setup.DeleteResource]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: add-dependency-online
-        statement: 'A dependency is not added to a resource that is online or coming online.'
+        statement: 'A dependency cannot be added to a resource that is online or coming online.'
         source: ['MS-CMRP 3.1.4.1.20', 'MSDN addclusterresourcedependency']
         strength: documented
         code: [failsim.cluster.setup.AddDependency]
@@ -942,14 +942,14 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_a_dependency_orders_from_the_moment_it_is_added
       - id: remove-dependency-online
-        statement: 'A dependency is removed only while both resources are Offline or Failed.'
+        statement: 'A dependency can be removed only while both resources are Offline or Failed.'
         source: ['MS-CMRP 3.1.4.1.21']
         strength: documented
         code: [failsim.cluster.setup.RemoveDependency]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: change-group-same-node
-        statement: 'A resource changes its group only where both groups are on the same node.'
+        statement: 'A resource can move to another group only if both groups have the same owner node.'
         source: ['MSDN clusresource-changeresourcegroup']
         strength: documented
         code: [failsim.cluster.setup.ChangeGroup]
@@ -966,7 +966,7 @@ chapters:
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: group-moves-whole
-        statement: 'A group moves as a whole: offline on the one node with saves, online on the other with restores.'
+        statement: 'A group moves as a unit. It goes offline on the old node, which saves its checkpoints, and comes online on the new node, which restores them.'
         source: ['fact 5', 'MSDN checkpointing']
         strength: documented
         code: [failsim.cluster.group.MoveGroup]
@@ -974,14 +974,14 @@ chapters:
           - scenarios/application-updates-itself.yaml
           - tests/stories/test_setup.py::test_a_group_has_moved_when_it_is_online_again
       - id: preferred-owners
-        statement: 'A group''s list is its preferred owners, then the other nodes by their numbers; a move without a node goes to the first.'
+        statement: 'A group''s node list contains its preferred owners, followed by the other nodes in order of ID. A move with no target goes to the first node in the list.'
         source: ['fact 69', 'KB 299631', 'MSDN clusresgroup-move']
         strength: documented
         code: [failsim.cluster.state.Cluster.best_owner]
         pins:
           - tests/stories/test_setup.py::test_preferred_owners_that_are_set_are_preferred
       - id: next-owner
-        statement: 'After a failure of its own it goes to the next node of that list, and round to the first; with preferred owners after its node''s as well.'
+        statement: 'After a resource failure, a group moves to the next node in its node list, wrapping around to the first. A group with preferred owners does the same after a node failure.'
         source: ['KB 299631', 'page blogs.msdn.microsoft.com/clustering/2008/10/14/preferred-owners-in-a-cluster']
         strength: documented
         code: [failsim.cluster.state.Cluster.best_owner, failsim.cluster.state.Cluster.heir]
@@ -989,7 +989,7 @@ chapters:
           - tests/stories/test_clauses.py::test_a_group_that_fails_goes_from_node_to_node
           - tests/reference/test_reference.py::test_the_reference_agrees
       - id: random-owner
-        statement: 'Without preferred owners it goes to any node that is up, by chance, when its node fails or when it is moved and nobody says where to.'
+        statement: 'A group without preferred owners goes to a random active node when its node fails or when it is moved with no target.'
         source: ['fact 152', 'fact 153', 'KB 299631']
         strength: documented
         code: [failsim.cluster.state.Cluster.by_chance]
@@ -997,7 +997,7 @@ chapters:
           - tests/stories/test_owners.py::test_without_preferred_owners_it_is_any_node_that_is_up
           - tests/stories/test_owners.py::test_a_move_whose_preferred_owners_are_all_down_goes_to_any_other
       - id: random-owner-when-service-stops
-        statement: 'So it does when the cluster service of its node is stopped, and before Server 2003.'
+        statement: 'The random choice also applies when the owner node''s Cluster service is stopped, and in versions before Windows Server 2003.'
         source: ['fact 152', 'fact 154', 'fact 164']
         strength: assumed
         code: [failsim.cluster.node.LeaveCluster, failsim.cluster.state.Cluster.by_chance]
@@ -1005,21 +1005,21 @@ chapters:
           - tests/stories/test_owners.py::test_without_preferred_owners_it_is_any_node_that_is_up
         set: 'scenario: preferred_owners'
       - id: possible-owners
-        statement: 'A resource goes to its possible owners only.'
+        statement: 'A resource moves only to its possible owners.'
         source: ['fact 70', 'KB 197047']
         strength: documented
         code: [failsim.cluster.state.Cluster.may_host]
         pins:
           - tests/stories/test_setup.py::test_a_group_goes_to_possible_owners_only
       - id: no-possible-owner
-        statement: 'Where no possible owner is active a resource is hosted elsewhere and remains Offline.'
+        statement: 'If no possible owner is active, another node hosts the resource and it stays Offline.'
         source: ['MS-CMRP 3.1.4.1.25', 'fact 70']
         strength: MUST
         code: [failsim.cluster.state.Cluster.heir, failsim.cluster.resource.BringOnline]
         pins:
           - tests/stories/test_setup.py::test_where_no_possible_owner_is_left_a_resource_stays_offline
       - id: move-to-no-owner
-        statement: 'A move to a node that is no possible owner is refused.'
+        statement: 'A move to a node that is not a possible owner is rejected.'
         source: ['MS-CMRP 3.1.4.1.53']
         strength: SHOULD
         code: [failsim.driver.cluster_commands._move]
@@ -1027,15 +1027,15 @@ chapters:
           - tests/stories/test_setup.py::test_a_group_goes_to_possible_owners_only
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: move-to-no-owner-number
-        statement: 'That refusal is ERROR_HOST_NODE_NOT_RESOURCE_OWNER.'
+        statement: 'The error for a move to a node that is not a possible owner is ERROR_HOST_NODE_NOT_RESOURCE_OWNER.'
         source: ['fact 125']
         strength: assumed
         code: [failsim.driver.cluster_commands._move]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
-        fixed: 'an error must have a number, and the section gives none'
+        fixed: 'the protocol gives no error code, so failsim chooses one'
       - id: failover-threshold
-        statement: 'A group fails over FailoverThreshold times (10) within FailoverPeriod (6 h), then it is left failed.'
+        statement: 'A group fails over up to FailoverThreshold times (10) within FailoverPeriod (6 h). After that, it is left in the failed state.'
         source: ['fact 67', 'SDK98 cluprops_3t2r', 'SDK98 cluprops_4n03']
         strength: documented
         code: [failsim.cluster.resource.Recover.fail_over, failsim.cluster.resource.LetFailoverLapse, failsim.cluster.properties.failover_threshold]
@@ -1044,22 +1044,22 @@ chapters:
           - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
           - scenarios/ping-pong.yaml
       - id: target-gone
-        statement: 'A group whose target went down while it went offline comes online where it was.'
+        statement: 'If the target node goes down while a group is going offline for a move, the group comes back online on its original node.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.group.MoveGroup]
         pins:
           - tests/stories/test_clauses.py::test_a_group_whose_target_dies_meanwhile_comes_online_where_it_was
-        fixed: 'somebody must host the group, and the old owner is there'
+        fixed: 'the group needs an owner, and the original node is available'
       - id: no-failback
-        statement: 'Of itself a group does not fail back.'
+        statement: 'By default, a group does not fail back.'
         source: ['fact 69', 'MSDN groups-autofailbacktype']
         strength: documented
         code: [failsim.cluster.properties.group_default, failsim.cluster.group.FailBack]
         pins:
           - tests/stories/test_clauses.py::test_a_group_fails_back_only_where_it_is_told_to
       - id: failback
-        statement: 'With AutoFailbackType 1 a group returns to a preferred owner that has come back.'
+        statement: 'With AutoFailbackType 1, a group fails back when a preferred owner rejoins the cluster.'
         source: ['fact 69', 'KB 197047', 'MSDN groups-autofailbacktype']
         strength: documented
         code: [failsim.cluster.group.FailBack]
@@ -1067,7 +1067,7 @@ chapters:
           - tests/stories/test_clauses.py::test_a_group_fails_back_only_where_it_is_told_to
           - scenarios/failback-in-change.yaml
       - id: failback-window
-        statement: 'It returns between the hours of its failback window; both must be set, or there is none.'
+        statement: 'A group fails back only during its failback window. The window applies only if both its start and its end are set.'
         source: ['fact 69', 'MSDN groups-failbackwindowstart']
         strength: documented
         code: [failsim.cluster.properties.failback_window, failsim.cluster.group.FailBack]
@@ -1075,7 +1075,7 @@ chapters:
           - tests/stories/test_clauses.py::test_half_a_failback_window_is_none
           - scenarios/failback-in-change.yaml
       - id: failback-joins-only
-        statement: 'Only a node that joins brings groups back, not one that is resumed.'
+        statement: 'Failback is triggered only when a node joins the cluster, not when a paused node is resumed.'
         source: ['fact 69']
         strength: assumed
         code: [failsim.cluster.group.FailBack]
@@ -1083,21 +1083,21 @@ chapters:
           - tests/stories/test_clauses.py::test_a_node_that_is_resumed_brings_no_group_back
         set: 'property: AutoFailbackType'
       - id: delete-group
-        statement: 'A group that has resources is not deleted.'
+        statement: 'A group that contains resources cannot be deleted.'
         source: ['MS-CMRP 3.1.4.1.44']
         strength: documented
         code: [failsim.cluster.setup.DeleteGroup]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: create-group-owner
-        statement: 'A new group is owned by the node where the command was typed.'
+        statement: 'A new group is owned by the node where the command ran.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.setup.CreateGroup]
         pins:
           - tests/stories/test_setup.py::test_a_group_that_is_made_takes_resources_and_fails_over
         set: 'scenario: on'
-  - title: Nodes, membership, quorum
+  - title: Nodes, membership, and quorum
     clauses:
       - id: node-states
         statement: 'A node is Up, Down, Paused or Joining.'
@@ -1108,28 +1108,28 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - scenarios/graceful-stop.yaml
       - id: paused-hosts-nothing-new
-        statement: 'A paused node is an active member that takes no groups as long as another node can.'
+        statement: 'A paused node is an active member, but receives no groups while another node can host them.'
         source: ['fact 60', 'MSDN clusnode-state', 'MS-CMRP 3.1.4.1.70']
         strength: MUST
         code: [failsim.cluster.state.Cluster.is_paused, failsim.cluster.state.Cluster.best_owner]
         pins:
           - tests/stories/test_clauses.py::test_a_paused_node_keeps_what_it_has_and_takes_nothing_new
       - id: drained-node
-        statement: 'Suspend-ClusterNode -Drain moves the groups of the node that it pauses.'
+        statement: 'Suspend-ClusterNode -Drain pauses a node and moves its groups to other nodes.'
         source: ['page learn.microsoft.com/powershell/module/failoverclusters/suspend-clusternode']
         strength: documented
         code: [failsim.driver.cluster_commands._drain]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: drained-groups-return
-        statement: 'Resume-ClusterNode -Failback returns the groups that were drained from the node: at once, or as each is set to.'
+        statement: 'Resume-ClusterNode -Failback moves the drained groups back, either immediately or according to each group''s failback policy.'
         source: ['fact 160']
         strength: documented
         code: [failsim.driver.cluster_commands._returning]
         pins:
           - tests/stories/test_as_documented.py::test_drained_groups_return_when_they_are_told_to
       - id: drained-groups-stay
-        statement: 'Without -Failback they stay where they are.'
+        statement: 'Without -Failback, Resume-ClusterNode does not move the drained groups back.'
         source: ['fact 160']
         strength: assumed
         code: [failsim.driver.cluster_commands._returning]
@@ -1137,14 +1137,14 @@ chapters:
           - tests/stories/test_as_documented.py::test_drained_groups_return_when_they_are_told_to
         set: 'scenario: Resume-ClusterNode -Failback'
       - id: drain-from-2012
-        statement: 'Nodes are drained from Server 2012 on.'
+        statement: 'Draining a node requires Windows Server 2012 or later.'
         source: ['fact 162']
         strength: documented
         code: [failsim.driver.cluster_commands._node]
         pins:
           - tests/stories/test_as_documented.py::test_server_2008_r2_drains_no_node
       - id: paused-last-resort
-        statement: 'Where only paused nodes are left one of them takes the groups of a node that is gone, and keeps them offline.'
+        statement: 'If only paused nodes remain, one of them takes over the groups of a node that left, and keeps them offline.'
         source: ['MS-CMRP 3.1.4.1.70']
         strength: MUST
         code: [failsim.cluster.state.Cluster.keeper, failsim.cluster.group.OnlineGroup]
@@ -1152,30 +1152,30 @@ chapters:
           - tests/stories/test_clauses.py::test_a_paused_node_takes_what_nobody_else_can_and_keeps_it_offline
           - tests/laws/test_membership.py::test_a_group_that_nobody_can_host_waits_for_somebody_who_can
       - id: paused-until-resumed
-        statement: 'Such a group comes online as soon as its node is resumed, or another one can host it.'
+        statement: 'A group that is kept offline on a paused node comes online as soon as that node is resumed or another node can host it.'
         source: ['MS-CMRP 3.1.4.1.18', 'fact 60']
         strength: assumed
         code: [failsim.cluster.conditions.HasHost]
         pins:
           - tests/stories/test_clauses.py::test_a_paused_node_takes_what_nobody_else_can_and_keeps_it_offline
-        fixed: 'the cluster has to maintain what shall be online; when it tries is not documented'
+        fixed: 'the cluster must maintain each resource''s persistent state; when it retries is not documented'
       - id: paused-nothing-online
-        statement: 'On a paused node nothing comes online: a group is refused with ERROR_SHARING_PAUSED.'
+        statement: 'Nothing can be brought online on a paused node. Bringing a group online there fails with ERROR_SHARING_PAUSED.'
         source: ['MS-CMRP 3.1.4.1.50', 'MS-CMRP 3.1.4.1.70', 'MSDN pauseclusternode']
         strength: MUST
         code: [failsim.driver.cluster_commands._group, failsim.cluster.resource.BringOnline]
         pins:
           - tests/stories/test_clauses.py::test_nothing_comes_online_on_a_paused_node
       - id: paused-nothing-online-number
-        statement: 'There a single resource is refused with the same number.'
+        statement: 'Bringing a single resource online on a paused node also fails with ERROR_SHARING_PAUSED.'
         source: ['MS-CMRP 3.1.4.1.70']
         strength: assumed
         code: [failsim.driver.cluster_commands._resource]
         pins:
           - tests/stories/test_clauses.py::test_nothing_comes_online_on_a_paused_node
-        fixed: 'an error must have a number, and the section gives none'
+        fixed: 'the protocol gives no error code, so failsim chooses one'
       - id: paused-failure-moves
-        statement: 'What fails on a paused node is not restarted there: its group moves at once, where RestartAction lets it.'
+        statement: 'A resource that fails on a paused node is not restarted there. Its group fails over immediately if RestartAction allows it.'
         source: ['MS-CMRP 3.1.4.1.70']
         strength: assumed
         code: [failsim.cluster.resource.Recover]
@@ -1198,7 +1198,7 @@ chapters:
           - tests/laws/test_beats.py::test_the_sixth_heartbeat_missed_is_the_one_that_counts
           - tests/laws/test_membership.py::test_two_heartbeats_missed_on_one_network_are_reported_and_nothing_else
       - id: network-roles
-        statement: 'Nodes speak to each other over internal and mixed networks; one for clients is only monitored.'
+        statement: 'Nodes communicate over internal and mixed networks. A client-only network is only monitored.'
         source: ['KB 892422']
         strength: documented
         code: [failsim.cluster.network.Role]
@@ -1206,7 +1206,7 @@ chapters:
           - tests/laws/test_membership.py::test_a_node_is_missed_on_all_networks_between_nodes
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
       - id: communication-lost
-        statement: 'Two heartbeats missed on one network are event 1123, one that is heard again is 1122.'
+        statement: 'Two missed heartbeats on a network log event 1123. Event 1122 is logged when heartbeats resume.'
         source: ['fact 44', 'fact 74', 'KB 892422']
         strength: documented
         code: [failsim.cluster.membership.HearNode.report]
@@ -1214,7 +1214,7 @@ chapters:
           - tests/laws/test_membership.py::test_two_heartbeats_missed_on_one_network_are_reported_and_nothing_else
           - scenarios/one-network-of-two.yaml
       - id: unnamed-network
-        statement: 'A cluster whose networks are not stated has one, for everything, of which nothing is reported.'
+        statement: 'If a scenario declares no networks, the cluster has one network for all traffic and logs no events about it.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.plan.ClusterPlan.reports_networks]
@@ -1222,14 +1222,14 @@ chapters:
           - scenarios/checkpoint-added.yaml
         set: 'scenario: networks'
       - id: node-removed
-        statement: 'A node that a regroup removes is event 1135 on those who are left.'
+        statement: 'When a regroup (a recalculation of cluster membership) removes a node, the remaining nodes log event 1135.'
         source: ['fact 44', 'KB 892422']
         strength: documented
         code: [failsim.cluster.membership.go_on]
         pins:
           - scenarios/heard-by-nobody.yaml
       - id: heartbeats-missed
-        statement: 'Six heartbeats missed on all networks between nodes are a node presumed dead, and regroup starts.'
+        statement: 'After six missed heartbeats on all internal networks, a node is considered down and a regroup starts.'
         source: ['fact 74', 'KB 892422']
         strength: documented
         code: [failsim.cluster.conditions.may_regroup, failsim.cluster.profile.COUNTS]
@@ -1238,7 +1238,7 @@ chapters:
           - tests/laws/test_membership.py::test_a_node_is_missed_on_all_networks_between_nodes
           - scenarios/change-while-online.yaml
       - id: late-heartbeats
-        statement: 'Heartbeats that are all late by the same time are noticed by the gap at the start alone.'
+        statement: 'If all heartbeats are delayed by the same amount, only the gap before the first delayed heartbeat is detected.'
         source: ['fact 74']
         strength: assumed
         code: [failsim.driver.membership_effects.Delay]
@@ -1246,7 +1246,7 @@ chapters:
           - tests/laws/test_membership.py::test_a_delay_is_noticed_by_the_gap_at_its_start
         set: 'scenario: network-loss'
       - id: regroup-stages
-        statement: 'A regroup goes through activate, closing, pruning, cleanup 1, cleanup 2 and stabilized.'
+        statement: 'The stages of a regroup are activate, closing, pruning, cleanup 1, cleanup 2, and stabilized.'
         source: ['fact 76', 'page Vogels et al., FTCS 1998']
         strength: documented
         code: [failsim.cluster.membership.Regroup, failsim.cluster.membership.GoOn]
@@ -1254,7 +1254,7 @@ chapters:
           - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
       - id: regroup-activate-time
-        statement: 'To say that a member is missed takes no time.'
+        statement: 'The activate stage of a regroup, which announces a missing node, takes no time.'
         source: ['fact 76']
         strength: assumed
         code: [failsim.cluster.generation.STAGES]
@@ -1262,7 +1262,7 @@ chapters:
           - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
         set: 'timing: regroup_activate'
       - id: regroup-closing-time
-        statement: 'To learn who else takes part in a regroup takes no time.'
+        statement: 'The closing stage of a regroup, which determines the participating nodes, takes no time.'
         source: ['fact 76']
         strength: assumed
         code: [failsim.cluster.generation.STAGES]
@@ -1270,7 +1270,7 @@ chapters:
           - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
         set: 'timing: regroup_closing'
       - id: regroup-pruning-time
-        statement: 'To choose who goes on takes no time beside the arbitration.'
+        statement: 'The pruning stage of a regroup, which selects the surviving nodes, takes no time apart from arbitration.'
         source: ['fact 76']
         strength: assumed
         code: [failsim.cluster.generation.STAGES]
@@ -1278,7 +1278,7 @@ chapters:
           - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
         set: 'timing: regroup_pruning'
       - id: regroup-cleanup-1-time
-        statement: 'The first clean-up of a regroup takes no time.'
+        statement: 'The first cleanup stage of a regroup takes no time.'
         source: ['fact 76']
         strength: assumed
         code: [failsim.cluster.generation.STAGES]
@@ -1286,7 +1286,7 @@ chapters:
           - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
         set: 'timing: regroup_cleanup_1'
       - id: regroup-cleanup-2-time
-        statement: 'The second clean-up of a regroup takes no time.'
+        statement: 'The second cleanup stage of a regroup takes no time.'
         source: ['fact 76']
         strength: assumed
         code: [failsim.cluster.generation.STAGES]
@@ -1294,7 +1294,7 @@ chapters:
           - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
         set: 'timing: regroup_cleanup_2'
       - id: survivors-connected
-        statement: 'The survivors of a regroup hear each other, both ways; whoever is pruned withdraws.'
+        statement: 'All nodes that survive a regroup can communicate with each other in both directions. Pruned nodes leave the cluster.'
         source: ['fact 76', 'page Vogels et al., FTCS 1998']
         strength: documented
         code: [failsim.cluster.regroup.sides]
@@ -1303,24 +1303,24 @@ chapters:
           - tests/laws/test_membership.py::test_whoever_is_not_heard_is_pruned_though_it_hears
           - scenarios/heard-by-nobody.yaml
       - id: pruning-choice
-        statement: 'Of the sets that hear each other the owner''s goes on, then the largest, then the first by the plan.'
+        statement: 'Among fully connected sets of nodes, a regroup prefers the set with the quorum owner, then the largest set, and then the set whose nodes are listed first.'
         source: ['fact 76']
         strength: assumed
         code: [failsim.cluster.regroup.pruned_to]
         pins:
           - tests/laws/test_membership.py::test_the_owner_of_the_disk_survives
           - tests/laws/test_membership.py::test_pruning_leaves_as_many_as_it_can
-        fixed: 'that the owner is among the survivors is documented; how the rest is chosen is not'
+        fixed: 'it is documented that the quorum owner survives, but not how the other nodes are chosen'
       - id: put-out-by-a-newer-view
-        statement: 'A node that hears a member of a cluster that it was put out of stops its cluster service.'
+        statement: 'A node that was removed from the cluster stops its Cluster service when it hears from a current member.'
         source: ['fact 76', 'our default']
         strength: assumed
         code: [failsim.cluster.state.Cluster.outcasts]
         pins:
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
-        fixed: 'at most one view may be active; how the product tells the loser is not documented'
+        fixed: 'only one set of members can be active; how Windows Server informs the removed node is not documented'
       - id: survivors-hold-quorum
-        statement: 'The survivors of a regroup contain the quorum owner.'
+        statement: 'The nodes that survive a regroup include the owner of the quorum resource.'
         source: ['fact 76', 'page Vogels et al., FTCS 1998']
         strength: documented
         code: [failsim.cluster.quorum.decides]
@@ -1328,7 +1328,7 @@ chapters:
           - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
           - scenarios/split-brain-avoided.yaml
       - id: survivors-take-groups
-        statement: 'The survivors take the groups of a node that is gone, and bring them online.'
+        statement: 'The surviving nodes take over the groups of a node that left and bring them online.'
         source: ['fact 81', 'KB 257901']
         strength: documented
         code: [failsim.cluster.membership.TakeGroup]
@@ -1337,7 +1337,7 @@ chapters:
           - scenarios/killed-service.yaml
           - tests/laws/test_membership.py::test_a_group_that_nobody_can_host_waits_for_somebody_who_can
       - id: reservation-held
-        statement: 'A reservation is held by one node, others are refused; a bus reset breaks it, leaving in order releases it.'
+        statement: 'Only one node at a time can reserve a disk. A bus reset breaks the reservation, and a graceful shutdown releases it.'
         source: ['fact 77', 'KB 309186']
         strength: documented
         code: [failsim.driver.membership_effects.PERFORMERS]
@@ -1345,7 +1345,7 @@ chapters:
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
           - scenarios/disk-ignores-reservations.yaml
       - id: challenge-waits
-        statement: 'A challenger resets the bus, waits 10 s, and then tries to reserve.'
+        statement: 'A node that challenges for the quorum disk resets the bus, waits 10 s, and then tries to reserve the disk.'
         source: ['fact 78', 'page microsoft.public.windows.server.clustering 2004-07-14']
         strength: documented
         code: [failsim.cluster.quorum.challenge]
@@ -1354,7 +1354,7 @@ chapters:
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
           - scenarios/split-brain-avoided.yaml
       - id: wait-begins-anew
-        statement: 'A challenger into whose wait somebody else resets the bus begins it anew.'
+        statement: 'A challenging node restarts its wait if another node resets the bus in the meantime.'
         source: ['fact 77', 'our default']
         strength: assumed
         code: [failsim.cluster.quorum.challenge]
@@ -1362,7 +1362,7 @@ chapters:
           - tests/laws/test_membership.py::test_a_challenger_whose_wait_is_broken_into_waits_anew
         set: 'timing: arbitration_wait'
       - id: reservation-renewed
-        statement: 'The owner of the quorum disk renews its reservation every 3 s, also after a bus reset.'
+        statement: 'The owner of the quorum disk renews its reservation every 3 s, even after a bus reset.'
         source: ['fact 78', 'page microsoft.public.windows.server.clustering 2004-07-14']
         strength: documented
         code: [failsim.cluster.membership.RenewReservation]
@@ -1371,7 +1371,7 @@ chapters:
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
           - scenarios/quorum-disk-gone.yaml
       - id: reservation-lost
-        statement: 'An owner that cannot renew stops, and so do the cluster services.'
+        statement: 'If the owner of the quorum disk cannot renew its reservation, the Cluster service stops on that node and on the others.'
         source: ['fact 79', 'fact 80', 'KB 169414']
         strength: documented
         code: [failsim.cluster.membership.renew]
@@ -1379,7 +1379,7 @@ chapters:
           - scenarios/quorum-disk-gone.yaml
           - tests/laws/test_beats.py::test_what_is_mended_before_the_next_renewal_was_never_noticed
       - id: slow-owner-loses
-        statement: 'An owner that stood still loses the disk, and its service stops when it goes on.'
+        statement: 'A frozen node loses the quorum disk, and its Cluster service stops when the node resumes.'
         source: ['fact 79', 'TechNet cc962262']
         strength: documented
         code: [failsim.driver.nodes.thaw, failsim.cluster.membership.RenewLate]
@@ -1387,7 +1387,7 @@ chapters:
           - scenarios/node-that-wakes.yaml
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
       - id: loser-withdraws
-        statement: 'The loser of arbitration withdraws by stopping its cluster service.'
+        statement: 'The node that loses arbitration stops its Cluster service.'
         source: ['fact 80', 'KB 176320']
         strength: documented
         code: [failsim.cluster.membership.GoOn]
@@ -1396,7 +1396,7 @@ chapters:
           - scenarios/wrong-side.yaml
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
       - id: take-after-withdrawal
-        statement: 'From 2000 on the others take the loser''s groups in a partition only after it has withdrawn.'
+        statement: 'In Windows 2000 and later, the winning side of a network partition takes over the loser''s groups only after the loser has stopped.'
         source: ['fact 76', 'our default']
         strength: assumed
         code: [failsim.cluster.conditions.Gone]
@@ -1405,21 +1405,21 @@ chapters:
           - scenarios/wrong-side.yaml
         set: 'timing: arbitration_wait'
       - id: overlap
-        statement: 'On NT 4.0 the owner of the quorum disk brings all groups online at once, while the other node still runs its own.'
+        statement: 'On NT 4.0, the owner of the quorum disk brings all groups online immediately, while the other node is still running its groups.'
         source: ['fact 167', 'KB 289863']
         strength: documented
         code: [failsim.cluster.conditions.Gone]
         pins:
           - tests/stories/test_as_documented.py::test_on_nt_4_two_nodes_run_a_service_until_the_loser_withdraws
       - id: winner-takes-all
-        statement: 'A challenger that is granted the disk takes all groups at once, whoever still runs them.'
+        statement: 'A challenging node that wins the quorum disk takes over all groups immediately, even if another node is still running them.'
         source: ['fact 78', 'page microsoft.public.windows.server.clustering 2004-07-14']
         strength: documented
         code: [failsim.cluster.state.Cluster.goes_on_apart]
         pins:
           - scenarios/disk-ignores-reservations.yaml
       - id: join-or-form
-        statement: 'A cluster service that starts joins the members, or else arbitrates for the quorum disk and forms.'
+        statement: 'When the Cluster service starts, it joins the existing cluster. If it cannot, it arbitrates for the quorum disk and forms the cluster.'
         source: ['fact 83', 'KB 217147']
         strength: documented
         code: [failsim.cluster.node.StartService]
@@ -1427,14 +1427,14 @@ chapters:
           - scenarios/quorum-disk-gone.yaml
           - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
       - id: neither-join-nor-form
-        statement: 'A service that can neither join nor form is event 1009, and stops.'
+        statement: 'A Cluster service that can neither join nor form a cluster logs event 1009 and stops.'
         source: ['fact 42', 'KB 251284']
         strength: documented
         code: [failsim.cluster.node.StartService.form]
         pins:
           - tests/stories/test_clauses.py::test_a_service_that_can_neither_join_nor_form_says_so_and_stops
       - id: join-after-removal
-        statement: 'A node that returns before the others have removed it joins only after they have.'
+        statement: 'A node that restarts before the others have removed it from the membership can join only after they have done so.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.node.StartService, failsim.cluster.conditions.MayJoin]
@@ -1442,7 +1442,7 @@ chapters:
           - tests/reference/test_reference.py::test_the_reference_agrees
         set: 'timing: heartbeats_missed'
       - id: boot-time
-        statement: 'A node takes a time to boot.'
+        statement: 'A node takes time to boot.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.node.Boot]
@@ -1450,7 +1450,7 @@ chapters:
           - scenarios/fast-crash.yaml
         set: 'timing: node_boot'
       - id: service-start-time
-        statement: 'A cluster service takes a time to start.'
+        statement: 'The Cluster service takes time to start.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.node.StartService]
@@ -1458,51 +1458,51 @@ chapters:
           - scenarios/quorum-disk-gone.yaml
         set: 'timing: service_start'
       - id: graceful-stop
-        statement: 'Stopping the cluster service in order moves its groups first, with all their saves.'
+        statement: 'Stopping the Cluster service gracefully first moves the node''s groups, with the usual checkpoint saves.'
         source: ['fact 123', 'our default']
         strength: assumed
         code: [failsim.cluster.node.LeaveCluster]
         pins:
           - scenarios/graceful-stop.yaml
-        fixed: 'to kill the service is another thing: the fault stop-service'
+        fixed: 'to kill the service instead, use the stop-service fault'
       - id: killed-service-processes
-        statement: 'When the cluster service is killed the processes of its resources end as well.'
+        statement: 'When the Cluster service is killed, the processes of the node''s resources also end.'
         source: ['fact 81']
         strength: assumed
         code: [failsim.driver.nodes.stop_service]
         pins:
           - scenarios/killed-service.yaml
-        fixed: 'the Resource Monitor''s end is general knowledge only'
+        fixed: 'the Resource Monitor''s behavior in this case is based only on general knowledge'
       - id: evicted-node
-        statement: 'An evicted node leaves every list of owners, and its service does not start again.'
+        statement: 'An evicted node is removed from every owner list, and its Cluster service does not start again.'
         source: ['MS-CMRP 3.1.4.1.72', 'MSDN clusnode-evict']
         strength: documented
         code: [failsim.cluster.setup.EvictNode]
         pins:
           - tests/stories/test_setup.py::test_an_evicted_node_does_not_come_back
       - id: evict-down-only
-        statement: 'Before Server 2008 a node is evicted only while it is down.'
+        statement: 'Before Windows Server 2008, a node can be evicted only while it is down.'
         source: ['fact 125', 'SEC 4000-5999']
         strength: documented
         code: [failsim.cluster.setup.EvictNode]
         pins:
           - tests/laws/test_membership.py::test_an_evicted_node_is_out_of_every_view
       - id: evict-running
-        statement: 'From Server 2008 on a node that runs lets itself be evicted: it leaves in order.'
+        statement: 'In Windows Server 2008 and later, a running node can be evicted. It leaves the cluster gracefully.'
         source: ['fact 165', 'MS-CMRP 3.1.4.2.72']
         strength: SHOULD
         code: [failsim.driver.cluster_changes.follow_up]
         pins:
           - tests/stories/test_as_documented.py::test_a_node_that_runs_is_evicted_and_its_group_moves
       - id: stop-below-quorum
-        statement: 'Stop-ClusterNode is refused where the others would have no quorum without the node.'
+        statement: 'Stop-ClusterNode fails if the remaining nodes would lose quorum.'
         source: ['fact 163']
         strength: documented
         code: [failsim.driver.cluster_commands._costs_quorum]
         pins:
           - tests/stories/test_as_documented.py::test_a_node_without_which_there_is_no_quorum_is_not_stopped
       - id: stop-below-quorum-before-2016
-        statement: 'So it is before Server 2016, with the number of ERROR_INVALID_STATE; the last node is stopped.'
+        statement: 'Stop-ClusterNode also protects quorum before Windows Server 2016, and its error is ERROR_INVALID_STATE. The last running node can be stopped.'
         source: ['fact 163']
         strength: assumed
         code: [failsim.driver.cluster_commands._costs_quorum]
@@ -1510,7 +1510,7 @@ chapters:
           - tests/stories/test_as_documented.py::test_a_node_without_which_there_is_no_quorum_is_not_stopped
         set: 'quorum: dynamic'
       - id: equal-views
-        statement: 'At most one view of the members is active, while the quorum disk is as documented.'
+        statement: 'At most one set of cluster members is active at a time, provided that the quorum disk behaves as documented.'
         source: ['fact 76', 'fact 87']
         strength: documented
         code: [failsim.cluster.state.Cluster.active_views]
@@ -1518,7 +1518,7 @@ chapters:
           - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
           - tests/laws/test_saves.py::test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time
       - id: own-clock
-        statement: 'Each node has an event log of its own, which keeps the newest thousand entries; they bear the time of its own clock, which may be off.'
+        statement: 'Each node has a separate event log that keeps the latest 1,000 entries. Time stamps come from the node''s clock, which can be wrong.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.clocks.NodeClock.shows, failsim.driver.world.World.log_event]
@@ -1528,7 +1528,7 @@ chapters:
           - scenarios/two-event-logs.yaml
         set: 'scenario: clocks'
       - id: counted-by-own-clock
-        statement: 'Heartbeats, renewals, polls, retries, the arbitration wait, the lazy flush and the periods of policies are counted by the clock of the node that has them; booting, saving and the starts of processes are not.'
+        statement: 'Heartbeats, reservation renewals, health checks, retries, the arbitration wait, registry flushes, and policy periods are timed by the node''s clock. Boots, saves, and process starts are not.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.clocks.COUNTED, failsim.driver.world.World.counted]
@@ -1537,7 +1537,7 @@ chapters:
           - tests/stories/test_clocks.py::test_a_drifting_clock_is_the_same_with_every_beat_simulated
         set: 'scenario: clocks'
       - id: failback-window-by-owner
-        statement: 'The hours of a failback window are those of the clock of the node that owns the group.'
+        statement: 'A failback window uses the clock of the group''s owner node.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.effects.AwaitHour]
@@ -1547,7 +1547,7 @@ chapters:
   - title: Votes and witnesses (wsfc)
     clauses:
       - id: profile-numbers
-        statement: 'Each generation of the product has its own numbers, and each of its releases those that changed.'
+        statement: 'Each profile has separate default timers and thresholds, and a Windows Server version overrides those that changed in it.'
         source: ['fact 66', 'fact 67', 'fact 75', 'MSDN clusters-samesubnetthreshold']
         strength: documented
         code: [failsim.cluster.profiles.nt4.NT4, failsim.cluster.profiles.wsfc.WSFC, failsim.cluster.profile.timing]
@@ -1557,7 +1557,7 @@ chapters:
           - tests/quality/test_profiles.py::test_a_restart_is_delayed_from_2012_on
           - tests/quality/test_profiles.py::test_a_group_fails_over_to_every_other_node_once
       - id: votes-majority
-        statement: 'Nodes that hear each other may go on, or form a cluster, if they hold more than half of all votes.'
+        statement: 'Nodes that can communicate with each other can keep running, or form a cluster, if they have more than half of all votes.'
         source: ['fact 171', 'page Set-ClusterQuorum (FailoverClusters module)', 'page markou.me 2016-04']
         strength: documented
         code: [failsim.cluster.votes.Votes.suffice]
@@ -1566,14 +1566,14 @@ chapters:
           - tests/laws/test_votes.py::test_half_of_the_votes_is_not_enough
           - tests/laws/test_votes.py::test_at_most_one_side_has_quorum
       - id: votes-models
-        statement: 'Every node has a vote, and a disk or share if one is the witness; or the disk alone decides.'
+        statement: 'Every node has a vote, and so does a disk witness or file share witness. In the disk-only model, only the disk counts.'
         source: ['page Set-ClusterQuorum (FailoverClusters module)']
         strength: documented
         code: [failsim.cluster.votes.configured, failsim.cluster.votes.Model]
         pins:
           - tests/laws/test_votes.py::test_half_of_the_votes_is_not_enough
       - id: votes-usual-model
-        statement: 'A cluster has a witness where its nodes are even in number, unless it is told otherwise.'
+        statement: 'By default, a cluster with an even number of nodes has a witness.'
         source: ['page markou.me 2016-04']
         strength: assumed
         code: [failsim.cluster.plan.ClusterPlan.quorum]
@@ -1581,14 +1581,14 @@ chapters:
           - tests/quality/test_profiles.py::test_a_witness_is_there_where_the_nodes_are_even_in_number
         set: 'quorum: model'
       - id: votes-weight
-        statement: 'A node whose NodeWeight is 0 has no vote, and is given none.'
+        statement: 'A node with NodeWeight 0 has no vote and is never assigned one.'
         source: ['MSDN nodes-nodeweight', 'page windowsitpro 2013-06-17']
         strength: documented
         code: [failsim.cluster.votes.configured, failsim.cluster.votes.adjusted]
         pins:
           - tests/laws/test_votes.py::test_a_node_without_weight_is_never_given_a_vote
       - id: votes-dynamic
-        statement: 'With dynamic quorum the members take the votes of those that have gone, and give them back when they return.'
+        statement: 'Dynamic quorum removes the votes of nodes that leave the cluster, and gives them back when the nodes rejoin.'
         source: ['MSDN clusters-dynamicquorum', 'page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7']
         strength: documented
         code: [failsim.cluster.votes.adjusted]
@@ -1597,14 +1597,14 @@ chapters:
           - tests/laws/test_votes.py::test_one_that_comes_back_gets_its_vote_again
           - tests/quality/test_profiles.py::test_dynamic_quorum_came_with_2012_and_its_witness_with_2012_r2
       - id: votes-dynamic-witness
-        statement: 'From 2012 R2 on the witness has a vote only where the nodes that have one are even in number.'
+        statement: 'In Windows Server 2012 R2 and later, the witness has a vote only if the number of voting nodes is even.'
         source: ['MSDN witnessdynamicweight', 'page askcore 2016-03-21, Behavior of Dynamic Witness']
         strength: documented
         code: [failsim.cluster.votes.adjusted]
         pins:
           - tests/laws/test_votes.py::test_four_nodes_and_a_witness_run_down_to_one_node_and_the_witness
       - id: votes-never-below-three
-        statement: 'Where there is a witness the votes are never adjusted below three: a last node that loses its witness stops.'
+        statement: 'In a cluster with a witness, the votes are never reduced below three. The last node stops if it loses the witness.'
         source: ['page askcore 2016-03-21, Behavior of Dynamic Witness']
         strength: documented
         code: [failsim.cluster.votes.adjusted, failsim.cluster.votes.FEWEST_WITH_WITNESS]
@@ -1612,7 +1612,7 @@ chapters:
           - tests/laws/test_votes.py::test_four_nodes_and_a_witness_run_down_to_one_node_and_the_witness
           - tests/laws/test_votes.py::test_a_last_node_that_loses_its_witness_has_no_quorum
       - id: votes-tie-breaker
-        statement: 'Where the votes are even in number and no witness makes them odd, one node gives up its own.'
+        statement: 'If the number of votes is even and no witness makes it odd, one node gives up its vote.'
         source: ['page dizdarevic.ba 2013-10', 'page dbi-services, minimal configurations II']
         strength: observed
         code: [failsim.cluster.votes.adjusted]
@@ -1620,7 +1620,7 @@ chapters:
           - tests/laws/test_votes.py::test_of_two_nodes_without_a_witness_only_one_may_fail
           - tests/laws/test_votes.py::test_the_named_node_gives_up_its_vote_first
       - id: votes-who-gives-up
-        statement: 'Chance decides which node gives up its vote, where nobody is named for it; a run without a seed takes the one with the lowest number.'
+        statement: 'Unless a node is configured to give up its vote, one is chosen at random. A run without a seed chooses the node with the lowest ID.'
         source: ['page dizdarevic.ba 2013-10', 'page technet440.rssing.com article3122']
         strength: observed
         code: [failsim.cluster.votes.Votes.without, failsim.driver.world.World.with_lots_drawn]
@@ -1628,7 +1628,7 @@ chapters:
           - tests/explore/test_votes.py::test_a_proof_holds_whoever_has_no_vote
           - tests/laws/test_votes.py::test_without_a_witness_the_last_man_stands
       - id: votes-drawn-once
-        statement: 'As long as the same nodes are there, and nothing else is set, nobody draws again.'
+        statement: 'The node that gives up its vote is not chosen again until the membership or the settings change.'
         source: ['page dizdarevic.ba 2013-10']
         strength: assumed
         code: [failsim.cluster.votes.adjusted]
@@ -1636,7 +1636,7 @@ chapters:
           - tests/laws/test_votes.py::test_among_the_same_nodes_the_vote_stays_where_it_is
         set: 'quorum: lower_priority'
       - id: votes-newest
-        statement: 'Nodes decide by the newest votes that any of them, or their witness, knows: who is behind does not form.'
+        statement: 'Nodes use the latest vote assignment known to any of them or to their witness. Nodes with an outdated assignment cannot form the cluster.'
         source: ['fact 44', 'page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7']
         strength: documented
         code: [failsim.cluster.votes.newest]
@@ -1644,7 +1644,7 @@ chapters:
           - tests/laws/test_votes.py::test_at_most_one_side_has_quorum
           - tests/laws/test_votes.py::test_those_who_agreed_last_include_whoever_goes_on
       - id: persistent-reservation
-        statement: 'A disk witness is held by a persistent reservation, which outlives its holder until it is preempted.'
+        statement: 'A node owns a disk witness through a persistent reservation. If the node fails, the reservation remains until another node preempts it.'
         source: ['fact 82', 'page electricmonk.org.uk 2012-11-15']
         strength: documented
         code: [failsim.cluster.reservation.preempt, failsim.cluster.reservation.reserve]
@@ -1652,7 +1652,7 @@ chapters:
           - tests/laws/test_reservation.py::test_a_reservation_outlives_its_holder
           - tests/laws/test_reservation.py::test_a_disk_has_one_holder_which_is_registered
       - id: persistent-reservation-defended
-        statement: 'Its holder throws out whoever challenges it, every 3 s; a challenger preempts if it is left alone for 7 s.'
+        statement: 'The owner of a disk witness removes challengers every 3 s. A challenger that is not removed within 7 s preempts the reservation.'
         source: ['fact 78', 'MSDN storage-pools-arbitrate']
         strength: assumed
         code: [failsim.cluster.reservation.defend, failsim.cluster.reservation.preempt]
@@ -1661,7 +1661,7 @@ chapters:
           - tests/laws/test_reservation.py::test_one_that_was_preempted_cannot_come_back_by_itself
         set: 'timing: reservation_renewal'
       - id: wsfc-regroup
-        statement: 'A side of a regroup goes on if it has a majority of the votes, and stops with event 1177 if it has not.'
+        statement: 'After a regroup, a set of nodes keeps running if it has a majority of the votes. Otherwise, it stops with event 1177.'
         source: ['fact 44', 'page Set-ClusterQuorum (FailoverClusters module)']
         strength: documented
         code: [failsim.cluster.quorum.by_votes, failsim.cluster.membership.GoOn.withdraw]
@@ -1669,7 +1669,7 @@ chapters:
           - scenarios/minority-gives-way.yaml
           - tests/stories/test_generations.py::test_a_half_without_a_witness_is_none
       - id: wsfc-waits-to-form
-        statement: 'A node that starts and has no quorum waits for others to join it.'
+        statement: 'A node that starts without quorum waits for other nodes to join it.'
         source: ['page Start-ClusterNode (FailoverClusters module)']
         strength: documented
         code: [failsim.cluster.quorum.MayStart, failsim.cluster.state.Cluster.gathered]
@@ -1677,7 +1677,7 @@ chapters:
           - scenarios/share-gone.yaml
           - tests/quality/test_planted_votes.py::test_a_planted_mistake_is_caught_by_what_is_named_for_it
       - id: wsfc-leaving
-        statement: 'A node that leaves in order hands its vote over, so that the others are a majority without it.'
+        statement: 'A node that leaves gracefully gives up its vote, so the remaining nodes keep a majority.'
         source: ['page dbi-services, minimal configurations II']
         strength: observed
         code: [failsim.cluster.node.LeaveCluster, failsim.cluster.effects.AgreeOnVotes]
@@ -1685,7 +1685,7 @@ chapters:
           - tests/stories/test_generations.py::test_a_node_that_leaves_in_order_hands_its_vote_over
           - tests/laws/test_votes.py::test_one_that_leaves_hands_its_vote_over
       - id: wsfc-runs-down
-        statement: 'A cluster whose nodes fail one by one runs to the last of them.'
+        statement: 'If nodes fail one at a time, the cluster keeps running down to the last node.'
         source: ['MSDN clusters-dynamicquorum', 'page exchange2k13.blogspot.com 2013-06-19']
         strength: documented
         code: [failsim.cluster.state.with_votes]
@@ -1693,21 +1693,21 @@ chapters:
           - scenarios/node-by-node.yaml
           - tests/stories/test_generations.py::test_with_fixed_votes_the_third_of_five_failures_is_the_last
       - id: wsfc-the-one-vote
-        statement: 'Of two nodes without a witness the one that has no vote stops when the other fails.'
+        statement: 'In a two-node cluster without a witness, the node without a vote stops when the other node fails.'
         source: ['page dbi-services, minimal configurations II']
         strength: observed
         code: [failsim.cluster.votes.adjusted]
         pins:
           - scenarios/the-one-vote.yaml
       - id: wsfc-witness-held
-        statement: 'In a split the half that holds the witness goes on, unless its holder stands still.'
+        statement: 'In an even split, the half that owns the witness keeps running, unless the node that owns the witness is frozen.'
         source: ['page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7', 'fact 78']
         strength: documented
         code: [failsim.cluster.quorum.challenge, failsim.cluster.state.Cluster.holds_witness]
         pins:
           - tests/stories/test_generations.py::test_the_half_that_holds_the_witness_goes_on
       - id: wsfc-witness-fails
-        statement: 'A witness that fails is event 1069, has no vote while others make a majority, and is tried again after 15 minutes.'
+        statement: 'A failed witness logs event 1069, loses its vote while the other votes form a majority, and is retried after 15 minutes.'
         source: ['MSDN witnessrestartinterval', 'page askcore 2016-03-21, Behavior of Dynamic Witness']
         strength: documented
         code: [failsim.cluster.membership.WatchWitness]
@@ -1716,7 +1716,7 @@ chapters:
           - tests/stories/test_generations.py::test_a_last_node_that_loses_its_share_stops
           - tests/stories/test_generations.py::test_a_witness_that_failed_votes_again_after_a_quarter_of_an_hour
       - id: wsfc-witness-polled
-        statement: 'The owner of the core group finds within 5 s that the witness does not answer.'
+        statement: 'The owner of the core group detects an unresponsive witness within 5 s.'
         source: ['fact 63']
         strength: assumed
         code: [failsim.cluster.membership.WatchWitness]
@@ -1724,7 +1724,7 @@ chapters:
           - scenarios/share-gone.yaml
         set: 'timing: witness_check'
       - id: wsfc-quarantine
-        statement: 'From Server 2016 on a node that leaves three times within an hour without a word may not join for 7200 s.'
+        statement: 'In Windows Server 2016 and later, a node that leaves unexpectedly three times within an hour is quarantined and cannot join for 7200 s.'
         source: ['fact 169']
         strength: documented
         code: [failsim.cluster.quarantine.count_removed, failsim.cluster.conditions.MayJoin]
@@ -1741,14 +1741,14 @@ chapters:
           - tests/stories/test_quarantine.py::test_it_can_be_cleared
           - tests/stories/test_quarantine.py::test_to_start_it_is_not_to_clear_it
       - id: wsfc-quarantine-share
-        statement: 'At most a quarter of the nodes are in quarantine at a time; of fewer than four, one.'
+        statement: 'At most a quarter of the nodes can be quarantined at a time, or one node in a cluster with fewer than four.'
         source: ['fact 169', 'page urtech.ca 2018-03']
         strength: documented
         code: [failsim.cluster.quarantine.has_room]
         pins:
           - tests/stories/test_quarantine.py::test_a_quarter_of_the_nodes_at_most
       - id: wsfc-quarantine-by-members
-        statement: 'Quarantine keeps a node from joining members; where none is left, it can form a cluster with others.'
+        statement: 'Quarantine prevents a node from joining a running cluster. If no members remain, the node can form a cluster with other nodes.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.conditions.MayJoin]
@@ -1756,44 +1756,44 @@ chapters:
           - tests/stories/test_quarantine.py::test_where_no_member_is_left_it_can_form_a_cluster_with_others
         set: 'timing: quarantine_duration'
       - id: wsfc-witness-refused
-        statement: 'A node that finds the witness held by a cluster that it does not hear forms none (event 1573), and stops.'
+        statement: 'If the witness is owned by a cluster that a node cannot reach, that node does not form a cluster. It logs event 1573 and stops.'
         source: ['TechNet cc773517']
         strength: documented
         code: [failsim.cluster.node.StartService.give_up]
         pins:
           - tests/stories/test_generations.py::test_a_node_that_is_refused_the_witness_does_not_form_a_second_cluster
       - id: wsfc-disk-tells
-        statement: 'A node that missed changes forms with a disk witness by what the disk has of the cluster database.'
+        statement: 'With a disk witness, a node that missed changes forms the cluster from the witness''s copy of the cluster database.'
         source: ['fact 30', 'page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7']
         strength: documented
         code: [failsim.cluster.quorum.by_votes]
         pins:
           - tests/stories/test_generations.py::test_with_a_disk_witness_a_node_that_was_away_forms_with_what_the_disk_knows
       - id: wsfc-disk-only
-        statement: 'Where the disk alone decides one node is enough, and without the disk everything stops.'
+        statement: 'In the disk-only quorum model, one node is enough to run the cluster, and the cluster stops if the disk fails.'
         source: ['page Set-ClusterQuorum (FailoverClusters module)']
         strength: documented
         code: [failsim.cluster.votes.configured, failsim.cluster.membership.WatchWitness]
         pins:
           - tests/stories/test_generations.py::test_where_the_disk_alone_decides_one_node_is_enough_and_no_disk_is_the_end
       - id: wsfc-share-stamp
-        statement: 'A share bears the time of the last change and no copy: a node that is behind it does not form (event 1561).'
+        statement: 'A file share witness stores the time of the last change, but no copy of the database. A node with an older database cannot form the cluster (event 1561).'
         source: ['fact 44', 'page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7']
         strength: documented
         code: [failsim.cluster.quorum.Quorum, failsim.cluster.state.Cluster.is_behind_share]
         pins:
           - scenarios/behind-the-share.yaml
       - id: wsfc-images
-        statement: 'The images of checkpoints are kept with the cluster database, on every node and on a disk witness.'
+        statement: 'Checkpoints are stored with the cluster database, on every node and on a disk witness.'
         source: ['fact 30', 'MSDN checkpointing']
         strength: assumed
         code: [failsim.cluster.generation.Images, failsim.driver.images.PERFORMERS]
         pins:
           - tests/stories/test_generations.py::test_the_library_runs_under_both_generations
           - scenarios/node-by-node.yaml
-        fixed: 'a cluster without a shared disk has no other place for them that every node reaches'
+        fixed: 'a cluster without a shared disk has no other location that every node can reach'
       - id: wsfc-save-needs-majority
-        statement: 'A change of what the cluster keeps needs a majority: a node that is not in touch with one neither saves nor updates.'
+        statement: 'Changing cluster data requires a majority. A node that cannot reach a majority cannot save checkpoints or update the database.'
         source: ['fact 87', 'MSDN databasereadwritemode']
         strength: documented
         code: [failsim.cluster.quorum.in_majority, failsim.driver.images.PERFORMERS, failsim.driver.updates.PERFORMERS]
@@ -1802,14 +1802,14 @@ chapters:
           - tests/laws/test_majority.py::test_a_majority_acts_and_nobody_else
           - tests/stories/test_generations.py::test_a_minority_changes_nothing_that_the_cluster_keeps
       - id: wsfc-log-source
-        statement: 'The cluster service signs its entries in the event log by the name of its generation.'
+        statement: 'The Cluster service logs events under the event source name that its Windows Server version uses.'
         source: ['fact 37', 'KB 316772', 'TechNet cc773517']
         strength: documented
         code: [failsim.driver.world.World.log_event]
         pins:
           - tests/stories/test_generations.py::test_the_cluster_service_signs_its_entries_by_its_name_of_the_day
       - id: wsfc-cmdlets
-        statement: 'Get- and Set-ClusterQuorum, NodeWeight, DynamicWeight, DynamicQuorum and LowerQuorumPriorityNodeID show and set what has a vote.'
+        statement: 'Get-ClusterQuorum, Set-ClusterQuorum, NodeWeight, DynamicWeight, DynamicQuorum, and LowerQuorumPriorityNodeID show and set the quorum votes.'
         source: ['page Set-ClusterQuorum (FailoverClusters module)', 'MSDN nodes-nodeweight', 'MSDN clusters-dynamicquorum']
         strength: documented
         code: [failsim.cluster.setup.SetQuorum, failsim.cluster.setup.SetNodeWeight, failsim.cluster.setup.SetDynamicQuorum, failsim.cluster.setup.SetLowerPriority]
@@ -1818,14 +1818,14 @@ chapters:
   - title: The cluster database
     clauses:
       - id: database-keys
-        statement: 'The database holds nodes, groups and resources by id, with owners, dependencies and properties.'
+        statement: 'The cluster database stores nodes, groups, and resources by ID, with their owners, dependencies, and properties.'
         source: ['fact 28', 'fact 117', 'KB 217147']
         strength: documented
         code: [failsim.cluster.database.described]
         pins:
           - tests/stories/test_setup.py::test_the_database_says_what_the_setup_is
       - id: list-in-database
-        statement: 'The list of checkpoints lies in the database below Resources, GUID, RegSync.'
+        statement: 'A resource''s list of checkpoints is stored in the cluster database under Resources\GUID\RegSync.'
         source: ['fact 28', 'page suhde 2009-05-26']
         strength: observed
         code: [failsim.cluster.database.list_key, failsim.cluster.database.listed]
@@ -1833,7 +1833,7 @@ chapters:
           - tests/stories/test_setup.py::test_the_database_says_what_the_setup_is
           - scenarios/checkpoint-added.yaml
       - id: database-follows
-        statement: 'Each node has a copy of the database, and what an update changes is in the copy of every member.'
+        statement: 'Each node has a copy of the cluster database, and an update changes the copy on every active node.'
         source: ['fact 117', 'fact 87', 'KB 217147', 'KB 224999']
         strength: documented
         code: [failsim.driver.databases.Databases, failsim.cluster.global_update.GlobalUpdate, failsim.judge.of_database.of_database]
@@ -1842,7 +1842,7 @@ chapters:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
       - id: locker-first
-        statement: 'The locker applies an update first, then all other members; where the locker fails the sender gets the error.'
+        statement: 'The locker node applies a global update first, and then all other members apply it. If the locker node fails to apply it, the sender receives the error.'
         source: ['fact 87']
         strength: documented
         code: [failsim.cluster.global_update.GlobalUpdate.spread]
@@ -1850,22 +1850,22 @@ chapters:
           - tests/laws/test_database.py::test_the_locker_applies_first
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
       - id: failed-member-out
-        statement: 'A member that does not apply what the locker has applied loses its membership.'
+        statement: 'A node that fails to apply an update after the locker node applied it is removed from the cluster membership.'
         source: ['fact 87']
         strength: documented
         code: [failsim.cluster.global_update.reach]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
       - id: locker-completes
-        statement: 'An update whose sender dies is completed by the locker if anybody has applied it, and dropped if nobody has.'
+        statement: 'If the sender of an update fails, the locker node completes the update if any node has applied it. Otherwise, the update is discarded.'
         source: ['fact 87']
         strength: assumed
         code: [failsim.cluster.global_update.CompleteUpdate, failsim.driver.updates.missed]
         pins:
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
-        fixed: 'atomicity leaves no other way'
+        fixed: 'no other behavior keeps updates atomic'
       - id: update-length
-        statement: 'A message of a global update takes no time.'
+        statement: 'The messages of a global update take no time.'
         source: ['fact 87']
         strength: assumed
         code: [failsim.cluster.global_update.reach]
@@ -1873,7 +1873,7 @@ chapters:
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
         set: 'timing: global_update'
       - id: quorum-log
-        statement: 'Updates are logged on the quorum disk while a node is down, and only then.'
+        statement: 'Updates are written to the quorum log only while a node is down.'
         source: ['fact 86', 'KB 217147']
         strength: documented
         code: [failsim.driver.updates._write_ahead, failsim.cluster.quorum_log.append]
@@ -1881,22 +1881,22 @@ chapters:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
           - scenarios/quorum-log-saves.yaml
       - id: log-refused
-        statement: 'An update that cannot be logged is refused.'
+        statement: 'An update that cannot be logged is rejected.'
         source: ['fact 42', 'KB 251284']
         strength: assumed
         code: [failsim.cluster.global_update.WriteAhead]
         pins:
           - tests/stories/test_database.py::test_a_refused_update_is_the_answer_of_its_command
-        fixed: 'event 1021 says that changes may be prevented; acknowledged and kept nowhere would be the other way'
+        fixed: 'event 1021 says that changes may be prevented; the alternative would be to acknowledge a change without storing it'
       - id: log-size
-        statement: 'A quorum log that has reached its size is begun anew with a checkpoint; the size is 64 KB.'
+        statement: 'When the quorum log reaches its maximum size of 64 KB, the cluster takes a database checkpoint and resets the log.'
         source: ['fact 85', 'fact 91', 'KB 225081', 'KB 257897']
         strength: documented
         code: [failsim.driver.updates._keep_up, failsim.cluster.quorum_log.size]
         pins:
           - tests/laws/test_database.py::test_a_full_log_is_begun_anew
       - id: log-size-of-a-witness
-        statement: 'A disk witness has a log of the same size.'
+        statement: 'The log on a disk witness has the same maximum size as the quorum log.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.quorum_log.size]
@@ -1904,14 +1904,14 @@ chapters:
           - tests/laws/test_database.py::test_a_full_log_is_begun_anew
         set: 'timing: quorum_log_size'
       - id: database-checkpoint
-        statement: 'The database is checkpointed when a cluster forms, when a node goes down, and at an interval of 4 hours.'
+        statement: 'The cluster takes a database checkpoint when it forms, when a node goes down, and every 4 hours.'
         source: ['fact 85', 'KB 217147']
         strength: documented
         code: [failsim.driver.database_disk.checkpoint, failsim.driver.database_disk.TakeCheckpoints, failsim.cluster.quorum_log.take_checkpoint]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
       - id: form-from-log
-        statement: 'Who forms a cluster takes the checkpoint, verified by the digest in the log, and replays the log.'
+        statement: 'The node that forms the cluster loads the database checkpoint, verifies it against the checksum in the quorum log, and replays the log.'
         source: ['fact 84', 'fact 83', 'KB 217147']
         strength: documented
         code: [failsim.cluster.quorum_log.recover, failsim.driver.joining._form, failsim.driver.cluster_changes.adopt]
@@ -1920,14 +1920,14 @@ chapters:
           - tests/laws/test_database.py::test_a_replay_is_the_fold_of_the_updates
           - scenarios/quorum-log-saves.yaml
       - id: outdated-start
-        statement: 'The checkpoint counts also where CLUSDB is newer, so that an old state can come back.'
+        statement: 'The database checkpoint is used even if the local CLUSDB is newer, so the cluster can start with an outdated configuration.'
         source: ['fact 88', 'KB 216064', 'KB 217147']
         strength: documented
         code: [failsim.driver.joining._form]
         pins:
           - tests/stories/test_database.py::test_the_story_of_an_outdated_start_is_told
       - id: form-from-clusdb
-        statement: 'Where log or checkpoint is missing or inconsistent, the cluster is formed from the local CLUSDB, even an older one.'
+        statement: 'If the quorum log or the database checkpoint is missing or inconsistent, the cluster is formed from the local CLUSDB, even if that is older.'
         source: ['fact 84', 'fact 43', 'KB 217147', 'KB 172951']
         strength: documented
         code: [failsim.cluster.quorum_log.Unusable, failsim.driver.joining._form]
@@ -1935,38 +1935,38 @@ chapters:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
           - scenarios/stale-node-forms.yaml
       - id: reset-by-itself
-        statement: 'A log that is unusable is begun anew by itself, as on NT 4.0; later releases want -resetquorumlog.'
+        statement: 'An unusable quorum log is reset automatically, as on NT 4.0. Later versions of Windows Server require -resetquorumlog.'
         source: ['fact 89', 'KB 258078', 'TechNet cc736599']
         strength: assumed
         code: [failsim.driver.joining._form]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
-        fixed: 'the start switches are not modelled'
+        fixed: 'the startup switches of the Cluster service are not simulated'
       - id: join-takes-the-sponsors
-        statement: 'A node that joins takes the database of its sponsor in place of its own.'
+        statement: 'A joining node replaces its database with that of its sponsor, the active node that it joins through.'
         source: ['fact 83', 'KB 217147']
         strength: documented
         code: [failsim.driver.joining._join]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
       - id: reg-exe-is-local
-        statement: 'reg.exe changes the copy of one node below HKLM, Cluster, and tells no other.'
+        statement: 'A reg.exe change under HKLM\Cluster affects only one node''s copy and is not replicated.'
         source: ['fact 23', 'MSDN cluster-database']
         strength: assumed
         code: [failsim.driver.databases.Hive, failsim.driver.writes.make]
         pins:
           - tests/stories/test_clauses.py::test_reg_exe_changes_the_copy_of_one_node_alone
-        fixed: 'the document says never to do it; what else a local tool could reach is not known'
+        fixed: 'the documentation says never to do this, and any other effects are unknown'
       - id: clusdb-at-once
-        statement: 'An update is in CLUSDB on the node''s disk as soon as it is over, and not before.'
+        statement: 'An update is written to the node''s CLUSDB file as soon as it completes, and not before.'
         source: ['our default']
         strength: assumed
         code: [failsim.driver.updates.departed]
         pins:
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
-        fixed: 'no document says when; a lazy flush would add the losses of unflushed to it'
+        fixed: 'the timing is not documented; a delayed flush would add losses with the cause unflushed'
       - id: change-is-one-update
-        statement: 'A change of the setup is one global update: all of it at once, or none.'
+        statement: 'A change to the cluster configuration is a single global update, which is applied completely or not at all.'
         source: ['fact 87']
         strength: documented
         code: [failsim.driver.cluster_changes.carry_out]
@@ -1974,7 +1974,7 @@ chapters:
           - tests/stories/test_setup.py::test_the_database_says_what_the_setup_is
           - tests/stories/test_setup.py::test_a_resource_that_is_made_while_it_runs_keeps_what_is_written
       - id: database-needs-members
-        statement: 'A change of the database is refused on a node that the cluster does not reach.'
+        statement: 'A database change is rejected on a node that is disconnected from the cluster.'
         source: ['fact 87']
         strength: documented
         code: [failsim.driver.registry_commands.begin_edits]
@@ -1982,7 +1982,7 @@ chapters:
           - tests/stories/test_clauses.py::test_the_database_is_not_written_where_the_cluster_is_not_reached
           - scenarios/wrong-side.yaml
       - id: private-is-a-write
-        statement: 'Setting a private property is a write below HKLM, Cluster.'
+        statement: 'Setting a private property writes a value under HKLM\Cluster.'
         source: ['fact 61']
         strength: documented
         code: [failsim.driver.registry_commands.begin_edits, failsim.cluster.database.parameter_key]
@@ -1990,17 +1990,17 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
       - id: names-identify
-        statement: 'A thing that was deleted and made again has its old GUID.'
+        statement: 'An object that is deleted and recreated with the same name gets the same GUID.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.plan.guid]
         pins:
           - tests/stories/test_setup.py::test_a_resource_that_is_made_while_it_runs_keeps_what_is_written
-        fixed: 'equal scenarios must name equal files'
+        fixed: 'identical scenarios must produce identical file names'
   - title: The registry
     clauses:
       - id: type-numbers
-        statement: 'Values have the documented type numbers; any other may stand there as well.'
+        statement: 'Registry value types have their documented numbers. A value can also have any other type number.'
         source: ['fact 93', 'page winnt.h']
         strength: documented
         code: [failsim.registry.values.Type]
@@ -2008,7 +2008,7 @@ chapters:
           - tests/registry/test_values.py::test_type_names_are_reversible_in_any_case
           - tests/registry/test_values.py::test_constructors_write_the_documented_bytes
       - id: bytes-as-given
-        statement: 'Bytes are stored as given: a text may lack its null, a list cannot hold an empty text.'
+        statement: 'Value data is stored exactly as given. A string can lack its terminating null, and a multi-string cannot contain an empty string.'
         source: ['fact 94', 'KB 279158']
         strength: observed
         code: [failsim.registry.values.Value]
@@ -2016,7 +2016,7 @@ chapters:
           - tests/registry/test_values.py::test_data_that_no_friendly_form_says_exactly_has_none
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: name-limits
-        statement: 'A key''s name has at most 255 characters, a value''s 16,383.'
+        statement: 'A key name can have up to 255 characters, and a value name up to 16,383.'
         source: ['fact 95', 'page learn.microsoft.com/windows/win32/sysinfo/registry-element-size-limits']
         strength: documented
         code: [failsim.registry.registry.Registry.create_key, failsim.registry.registry.Registry.set_value]
@@ -2024,37 +2024,37 @@ chapters:
           - tests/registry/test_registry.py::test_a_key_name_has_at_most_255_characters
           - tests/registry/test_registry.py::test_a_value_name_has_at_most_16383_characters
       - id: limit-is-by-component
-        statement: 'The 255 characters count for each name, not for the path.'
+        statement: 'The 255-character limit applies to each key name, not to the full path.'
         source: ['fact 95']
         strength: assumed
         code: [failsim.registry.registry.Registry.create_key]
         pins:
           - tests/registry/test_registry.py::test_the_limit_is_for_each_name_not_for_the_path
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
-        fixed: 'the page''s sentence is contradicted by practice and by Wine'
+        fixed: 'the documentation says otherwise, but real registries and Wine contradict it'
       - id: depth-limits
-        statement: 'A tree has at most 512 levels, and one call creates at most 32.'
+        statement: 'A registry tree can be up to 512 levels deep, and one call can create up to 32 levels.'
         source: ['fact 95', 'page learn.microsoft.com/windows/win32/sysinfo/registry-element-size-limits']
         strength: documented
         code: [failsim.registry.registry.Registry.create_key]
         pins:
           - tests/registry/test_registry.py::test_one_call_creates_at_most_32_levels_and_512_are_the_end
       - id: data-limit
-        statement: 'A value holds at most 1 MB.'
+        statement: 'A value can contain up to 1 MB of data.'
         source: ['fact 95', 'page learn.microsoft.com/windows/win32/sysinfo/registry-element-size-limits']
         strength: documented
         code: [failsim.registry.registry.check_value]
         pins:
           - tests/registry/test_registry.py::test_data_has_at_most_one_megabyte
       - id: limit-errors
-        statement: 'A limit that is passed is ERROR_INVALID_PARAMETER.'
+        statement: 'Exceeding a registry limit fails with ERROR_INVALID_PARAMETER.'
         source: ['fact 95', 'Wine name-of-256']
         strength: assumed
         code: [failsim.registry.registry.Registry.create_key, failsim.registry.registry.check_value]
         pins:
           - tests/registry/test_registry.py::test_a_key_name_has_at_most_255_characters
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
-        fixed: 'an error must have a number; for names Wine has this one'
+        fixed: 'an error code is needed, and Wine returns this one for names'
       - id: names-ignore-case
         statement: 'Names of keys and values are not case-sensitive.'
         source: ['fact 96', 'winreg RegCreateKeyEx']
@@ -2080,23 +2080,23 @@ chapters:
           - tests/registry/test_registry.py::test_create_makes_all_missing_keys_of_a_path_once
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: no-child-of-hklm
-        statement: 'A direct child of HKEY_LOCAL_MACHINE cannot be created.'
+        statement: 'A key cannot be created directly under HKEY_LOCAL_MACHINE.'
         source: ['fact 96', 'Wine create-below-the-root']
         strength: documented
         code: [failsim.registry.registry.Registry.create_key, failsim.scenario.model.HIVES]
         pins:
           - tests/registry/test_registry.py::test_no_key_is_created_right_below_the_root
       - id: half-way-creates-nothing
-        statement: 'A creation that fails half-way creates nothing.'
+        statement: 'If creating a key fails partway through its path, no keys are created.'
         source: ['Wine create-half-way']
         strength: assumed
         code: [failsim.registry.registry.Registry.create_key]
         pins:
           - tests/registry/test_registry.py::test_one_call_creates_at_most_32_levels_and_512_are_the_end
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
-        fixed: 'a verb that fails changes nothing, the room''s law; no document says'
+        fixed: 'this is not documented, and in failsim a failed registry operation never changes anything'
       - id: volatile-not-saved
-        statement: 'Volatile keys are not in a saved image.'
+        statement: 'Volatile keys are not saved in a checkpoint.'
         source: ['fact 97', 'winreg RegSaveKey']
         strength: documented
         code: [failsim.registry.registry.Registry.save_key]
@@ -2104,16 +2104,16 @@ chapters:
           - tests/registry/test_registry.py::test_volatile_keys_are_not_saved_and_a_restore_removes_them
           - scenarios/volatile-subkey.yaml
       - id: volatile-restore
-        statement: 'A restore removes the volatile keys below the restored one.'
+        statement: 'A restore removes volatile keys under the restored key.'
         source: ['fact 141']
         strength: assumed
         code: [failsim.registry.registry.Registry.restore_key]
         pins:
           - tests/registry/test_registry.py::test_volatile_keys_are_not_saved_and_a_restore_removes_them
           - scenarios/volatile-subkey.yaml
-        fixed: 'a restore replaces the subtree, and no document makes an exception'
+        fixed: 'a restore replaces the subtree, and no exception is documented'
       - id: stable-below-volatile
-        statement: 'A stable key below a volatile one is refused with 1021.'
+        statement: 'Creating a nonvolatile key under a volatile key fails with error 1021.'
         source: ['fact 97', 'SEC 1000-1299']
         strength: documented
         code: [failsim.registry.registry.Registry.create_key]
@@ -2121,7 +2121,7 @@ chapters:
           - tests/registry/test_registry.py::test_a_stable_key_below_a_volatile_one_is_refused
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: volatile-flag-ignored
-        statement: 'The volatile flag is ignored for a key that is there.'
+        statement: 'The volatile flag is ignored if the key already exists.'
         source: ['fact 97', 'winreg RegCreateKeyEx']
         strength: documented
         code: [failsim.registry.registry.Registry.create_key]
@@ -2135,9 +2135,9 @@ chapters:
         code: [failsim.registry.views.physical]
         pins:
           - tests/registry/test_views.py::test_physical
-        fixed: 'the number of the control set is the machine''s own; 1 is the first'
+        fixed: 'the control set number varies by computer, and 1 is the first'
       - id: view-32
-        statement: 'A 32-bit program''s SOFTWARE is SOFTWARE, Wow6432Node, which a native checkpoint does not cover.'
+        statement: 'For a 32-bit program, SOFTWARE is redirected to SOFTWARE\Wow6432Node, which a checkpoint of the native key does not cover.'
         source: ['fact 57', 'MS-CMRP 3.1.1.1.1.1']
         strength: assumed
         code: [failsim.registry.views.physical]
@@ -2146,22 +2146,22 @@ chapters:
           - scenarios/other-view.yaml
         set: 'scenario: view'
       - id: shared-views
-        statement: 'Some keys below SOFTWARE, such as Policies, are one key for programs of 32 and 64 bits.'
+        statement: 'Some keys under SOFTWARE, such as Policies, are shared by 32-bit and 64-bit programs.'
         source: ['fact 180']
         strength: documented
         code: [failsim.registry.views.SHARED]
         pins:
           - tests/registry/test_views.py::test_keys_that_both_views_share
       - id: shared-views-before
-        statement: 'Those that are shared from Server 2008 R2 on alone, such as Classes, are so in every release.'
+        statement: 'Keys that are shared only in Windows Server 2008 R2 and later, such as Classes, are treated as shared in every version.'
         source: ['fact 180']
         strength: assumed
         code: [failsim.registry.views.SHARED]
         pins:
           - tests/registry/test_views.py::test_keys_that_both_views_share
-        fixed: 'before it most of them are copied from one view to the other, which comes to the same'
+        fixed: 'earlier versions copy most of them between the two views, which has the same effect'
       - id: notify-once
-        statement: 'One call of RegNotifyChangeKeyValue gives one notification.'
+        statement: 'Each call to RegNotifyChangeKeyValue produces one notification.'
         source: ['fact 100', 'winreg RegNotifyChangeKeyValue']
         strength: documented
         code: [failsim.registry.registry.Registry.rearm, failsim.registry.registry.Registry.take_signals]
@@ -2169,7 +2169,7 @@ chapters:
           - tests/registry/test_watches.py::test_one_call_gives_one_signal_and_changes_coalesce
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: notify-filter
-        statement: 'A watch sees what its subtree flag and its filter say.'
+        statement: 'The subtree flag and the filter determine which changes raise a notification.'
         source: ['fact 100', 'winreg RegNotifyChangeKeyValue']
         strength: documented
         code: [failsim.registry.registry.Filter, failsim.registry.registry.Registry.watch]
@@ -2177,7 +2177,7 @@ chapters:
           - tests/registry/test_watches.py::test_scope_and_filter_decide_what_is_seen
           - tests/registry/test_watches.py::test_the_flags_have_the_documented_numbers
       - id: notify-collects
-        statement: 'A handle goes on collecting after its first call: the next call signals at once.'
+        statement: 'A handle keeps recording changes after the first call. If the key changed in between, the next call signals immediately.'
         source: ['fact 101', 'winreg RegNotifyChangeKeyValue']
         strength: documented
         code: [failsim.registry.registry.Registry.rearm]
@@ -2185,7 +2185,7 @@ chapters:
           - tests/registry/test_watches.py::test_a_change_between_signal_and_rearm
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: notify-not-restore
-        statement: 'A watch does not see what RegRestoreKey changes.'
+        statement: 'Changes made by RegRestoreKey raise no notification.'
         source: ['fact 103', 'winreg RegNotifyChangeKeyValue']
         strength: documented
         code: [failsim.registry.registry.Registry.restore_key]
@@ -2193,7 +2193,7 @@ chapters:
           - tests/registry/test_watches.py::test_a_restore_signals_nobody
           - scenarios/reg-restore-online.yaml
       - id: notify-not-own-deletion
-        statement: 'A watch is not told that its own key was deleted.'
+        statement: 'Deleting the monitored key itself raises no notification.'
         source: ['page MSDN Library of June 1998, RegNotifyChangeKeyValue']
         strength: documented
         code: [failsim.registry.registry.Registry.delete_key]
@@ -2201,7 +2201,7 @@ chapters:
           - tests/registry/test_watches.py::test_the_deletion_of_the_watched_key_itself_tells_nobody
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: notify-equal-data
-        statement: 'Setting equal data signals nobody.'
+        statement: 'Setting a value to its current data raises no notification.'
         source: ['Wine equal-empty-data']
         strength: observed
         code: [failsim.registry.registry.Registry.set_value]
@@ -2209,38 +2209,38 @@ chapters:
           - tests/registry/test_watches.py::test_equal_data_signals_nobody
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: notify-end-is-silent
-        statement: 'The end of a watch is silent.'
+        statement: 'No notification is raised when monitoring ends.'
         source: ['fact 102']
         strength: assumed
         code: [failsim.registry.registry.Registry.unwatch]
         pins:
           - tests/registry/test_watches.py::test_a_watch_that_ends_takes_its_signal_with_it
-        fixed: 'the product signals here, and the engine would only save once more'
+        fixed: 'Windows does raise one, but it would only cause one extra save'
       - id: watch-is-no-handle
-        statement: 'A watch does not stand in the way of a restore.'
+        statement: 'Monitoring a key does not block a restore.'
         source: ['fact 104']
         strength: assumed
         code: [failsim.registry.registry.Registry.restore_key]
         pins:
           - tests/registry/test_watches.py::test_a_restore_signals_nobody
           - tests/stories/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
-        fixed: 'the engine opens its watch after the restore, so that it decides nothing there'
+        fixed: 'the checkpoint engine starts monitoring after the restore, so this does not affect it'
       - id: restore-keeps-name
-        statement: 'A restore keeps the key''s own name.'
+        statement: 'A restore does not change the name of the restored key.'
         source: ['fact 104', 'winreg RegRestoreKey']
         strength: documented
         code: [failsim.registry.registry.Registry.restore_key]
         pins:
           - tests/registry/test_registry.py::test_the_key_keeps_its_own_name
       - id: restore-force
-        statement: 'A forced restore works under open handles.'
+        statement: 'A forced restore succeeds even if handles are open.'
         source: ['fact 104', 'winreg RegRestoreKey']
         strength: documented
         code: [failsim.registry.registry.Registry.restore_key]
         pins:
           - tests/registry/test_registry.py::test_force_restores_under_open_handles
       - id: delete-key-with-subkeys
-        statement: 'RegDeleteKey spares a key that has subkeys.'
+        statement: 'RegDeleteKey does not delete a key that has subkeys.'
         source: ['Wine two-errors', 'winreg RegDeleteKey']
         strength: documented
         code: [failsim.registry.registry.Registry.delete_key]
@@ -2248,7 +2248,7 @@ chapters:
           - tests/registry/test_registry.py::test_delete_key_spares_a_key_with_subkeys
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: deleted-handle
-        statement: 'A handle of a deleted key says so.'
+        statement: 'Using a handle to a deleted key fails with ERROR_KEY_DELETED.'
         source: ['fact 107', 'SEC 1000-1299']
         strength: documented
         code: [failsim.registry.registry.Registry.key_of]
@@ -2256,14 +2256,14 @@ chapters:
           - tests/registry/test_registry.py::test_a_handle_of_a_deleted_key_says_so_also_when_the_key_is_created_again
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: win32-codes
-        statement: 'Errors have the documented names, numbers and texts.'
+        statement: 'Errors have their documented names, codes, and messages.'
         source: ['fact 107', 'fact 125', 'fact 126', 'SEC 1000-1299', 'SEC 4000-5999']
         strength: documented
         code: [failsim.registry.win32.Win32]
         pins:
           - tests/registry/test_win32.py::test_every_code_of_the_facts_is_there_under_its_name
       - id: lazy-flush
-        statement: 'A registry is written to its disk a while after its first unflushed change; a power loss takes the rest.'
+        statement: 'The registry is flushed to disk a short time after the first unflushed change. A power loss discards unflushed changes.'
         source: ['fact 181', 'Wine flush']
         strength: assumed
         code: [failsim.driver.node_registries.Flush, failsim.driver.nodes.crash]
@@ -2280,7 +2280,7 @@ chapters:
           - scenarios/torn-transaction.yaml
         set: 'timing: registry_write'
       - id: scripts-take-no-time
-        statement: 'A script types its next command 10 ms after the one before has returned.'
+        statement: 'A script runs each command 10 ms after the previous one returns.'
         source: ['our default']
         strength: assumed
         code: [failsim.driver.scripts.RunScript]
@@ -2288,24 +2288,24 @@ chapters:
           - tests/shells/test_machine.py::test_a_script_decides_by_what_it_finds
         set: 'scenario: pace'
       - id: scripts-unknown
-        statement: 'Nobody knows what a script learns of things that are not simulated: a command that depends on it is not run, and said.'
+        statement: 'Anything that a script reads from outside the simulation has an unknown value. A command that depends on such a value is skipped and reported.'
         source: ['our default']
         strength: assumed
         code: [failsim.shells.powershell.doubt.leave_out, failsim.shells.machine.PassOver]
         pins:
           - tests/shells/test_doubt.py::test_a_script_that_depends_on_what_nobody_knows
           - tests/shells/test_doubt.py::test_a_batch_file_that_depends_on_what_nobody_knows
-        fixed: 'whatever it was taken to be, another machine would do otherwise'
+        fixed: 'any assumed value would be wrong on some computers'
       - id: scripts-look-on
-        statement: 'A command of a script that only looks at such things does not fail.'
+        statement: 'A script command that only reads from outside the simulation does not fail.'
         source: ['our default']
         strength: assumed
         code: [failsim.shells.powershell.doubt.leave_out]
         pins:
           - tests/shells/test_doubt.py::test_a_script_that_depends_on_what_nobody_knows
-        fixed: 'a script is written for machines on which it works'
+        fixed: 'a script is assumed to run on computers that it was written for'
       - id: import-offline-images
-        statement: 'Of a cluster that was collected, the checkpoints of an offline resource hold what its owner has.'
+        statement: 'In a collected cluster, the checkpoints of an offline resource match the registry of its owner node.'
         source: ['fact 31', 'our default']
         strength: assumed
         code: [failsim.clusters.importing.imported]
@@ -2313,7 +2313,7 @@ chapters:
           - tests/clusters/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: registry'
       - id: import-nodes-up
-        statement: 'Its nodes are up when time starts, also those that were down when it was collected.'
+        statement: 'All nodes of a collected cluster are up when the simulation starts, including nodes that were down during collection.'
         source: ['our default']
         strength: assumed
         code: [failsim.clusters.importing.imported]
@@ -2321,7 +2321,7 @@ chapters:
           - tests/clusters/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: steps'
       - id: import-other-types
-        statement: 'Resources of types that nobody knows here become a Generic Service.'
+        statement: 'In a collected cluster, a resource of an unknown type is treated as a Generic Service.'
         source: ['our default']
         strength: assumed
         code: [failsim.clusters.importing.imported]
@@ -2329,7 +2329,7 @@ chapters:
           - tests/clusters/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: type'
       - id: import-does-without
-        statement: 'What is online in it, and depends on something that is not, does without that.'
+        statement: 'In a collected cluster, an online resource''s dependency on a resource that is not online is ignored.'
         source: ['our default']
         strength: assumed
         code: [failsim.clusters.importing.imported]
@@ -2337,7 +2337,7 @@ chapters:
           - tests/clusters/test_import.py::test_what_is_offline_stays_so_and_what_is_online_does_without_it
         set: 'scenario: depends_on'
       - id: value-types-of-cmdlets
-        statement: 'Set-ItemProperty keeps the type of a value that is there where the data fits it, else the data has its own.'
+        statement: 'Set-ItemProperty keeps the type of an existing value if the data can be converted to it. Otherwise, the data determines the type.'
         source: ['fact 184']
         strength: documented
         code: [failsim.shells.powershell.data.in_kind, failsim.shells.powershell.data.by_itself]
@@ -2352,7 +2352,7 @@ chapters:
           - tests/hives/test_agreement.py::test_every_tool_agrees
           - tests/registry/test_hive.py::test_a_tree_is_read_as_it_was_written_but_for_what_is_volatile
       - id: hive-limits
-        statement: 'What Windows does not allow is not written into a hive.'
+        statement: 'Data that Windows does not allow is never written to a hive.'
         source: ['fact 95', 'fact 97', 'page msuhanov/regf, Windows registry file format specification']
         strength: documented
         code: [failsim.registry.hive_write.write_hive]
@@ -2360,7 +2360,7 @@ chapters:
           - tests/registry/test_hive.py::test_what_a_hive_cannot_hold
           - tests/registry/test_hive.py::test_512_levels_and_no_more
       - id: reg-files
-        statement: '.reg files have their documented heads, types and deletions, and apply in file order.'
+        statement: '.reg files use the documented headers, value types, and deletion syntax, and their entries are applied in order.'
         source: ['fact 112', 'fact 113', 'KB 310516']
         strength: documented
         code: [failsim.registry.reg_text.parse_reg, failsim.registry.reg_text.apply_reg]
@@ -2368,17 +2368,17 @@ chapters:
           - tests/registry/test_reg_text.py::test_every_form_of_data_is_read
           - tests/registry/test_reg_text.py::test_an_import_applies_in_file_order_and_passes_over_what_is_not_there
       - id: reg-file-encodings
-        statement: '.reg files are read as UTF-16LE with BOM and as UTF-8; REGEDIT4 is ANSI.'
+        statement: '.reg files are read as UTF-16LE with a byte order mark, or as UTF-8. REGEDIT4 files are ANSI.'
         source: ['fact 114', 'page gist SalviaSage 8eba542d']
         strength: observed
         code: [failsim.registry.reg_text.parse_reg]
         pins:
           - tests/registry/test_reg_text.py::test_utf_8_and_bare_line_feeds_are_read_as_well
           - tests/registry/test_reg_text.py::test_regedit4_texts_are_taken_from_ansi
-  - title: The commands
+  - title: Commands
     clauses:
       - id: reg-verbs
-        statement: 'reg.exe has add, delete, query, import, export, save, restore, copy and compare, with the documented switches.'
+        statement: 'reg.exe supports add, delete, query, import, export, save, restore, copy, and compare, with the documented switches.'
         source:
           - fact 108
           - fact 109
@@ -2393,7 +2393,7 @@ chapters:
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
           - tests/scenario/test_language.py::test_every_documented_word_is_in_the_table
       - id: reg-status
-        statement: 'reg.exe ends with 0, or 1 for a failure; compare with 2 where things differ.'
+        statement: 'reg.exe returns exit code 0 for success and 1 for failure. reg compare returns 2 if it finds differences.'
         source: ['fact 108']
         strength: documented
         code: [failsim.driver.edits.outcome]
@@ -2401,7 +2401,7 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
       - id: reg-texts
-        statement: 'reg.exe''s texts are the documented ones.'
+        statement: 'reg.exe prints the same messages as on Windows.'
         source: ['fact 111']
         strength: observed
         code: [failsim.driver.edits.outcome]
@@ -2409,7 +2409,7 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
       - id: reg-default-type
-        statement: 'Without a type reg add writes REG_SZ.'
+        statement: 'reg add writes REG_SZ if no type is specified.'
         source: ['fact 110', 'Wine reg-verbs']
         strength: observed
         code: [failsim.scenario.reg_exe.parse]
@@ -2417,14 +2417,14 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
       - id: reg-remote
-        statement: 'add, delete, query, copy, save and compare reach another machine; export, import and restore do not.'
+        statement: 'reg add, delete, query, copy, save, and compare work on remote computers. reg export, import, and restore do not.'
         source: ['fact 109']
         strength: documented
         code: [failsim.scenario.reg_exe.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: files-of-nodes
-        statement: 'A file that a command writes is on its node, and on another one only when it was copied there.'
+        statement: 'A file that a command writes exists only on that node until it is copied to another.'
         source: ['fact 189', 'fact 190']
         strength: documented
         code: [failsim.shells.disks.Disks, failsim.shells.copying.carried]
@@ -2432,32 +2432,31 @@ chapters:
           - tests/shells/test_files.py::test_what_lies_on_another_node_is_not_imported
           - tests/shells/test_files.py::test_a_copy_is_on_the_other_node
       - id: network-names
-        statement: 'The computer name of a group leads to the node that owns the group, while the name is online.'
+        statement: 'A group''s network name resolves to the group''s owner node while the name is online.'
         source: ['fact 191']
         strength: documented
         code: [failsim.cluster.plan.ClusterPlan.network_names, failsim.driver.reached.leads]
         pins:
           - tests/shells/test_network_names.py::test_a_network_name_leads_to_the_owner_of_its_group
       - id: reg-asks-nobody
-        statement: >-
-          Where reg.exe asks, whoever types says yes; where nobody can answer it changes nothing and ends with 0.
+        statement: 'When reg.exe prompts for confirmation, an interactive user answers yes. If no user can answer, it changes nothing and returns exit code 0.'
         source: ['our default', 'fact 183', 'Wine reg-asks']
         strength: assumed
         code: [failsim.scenario.reg_exe.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
-        fixed: 'the line stands in the scenario because somebody wants it done'
+        fixed: 'the author of a scenario intends its commands to take effect'
       - id: reg-links
-        statement: 'reg add of REG_LINK stores the text.'
+        statement: 'reg add with type REG_LINK stores the text as given.'
         source: ['Wine reg-link']
         strength: assumed
         code: [failsim.scenario.reg_exe.data]
         pins:
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
-        fixed: 'no document says how it is stored'
+        fixed: 'the storage format is not documented'
       - id: reg-restore-held
-        statement: 'reg restore fails where the key or one below it is held open.'
+        statement: 'reg restore fails if the key or one of its subkeys is open.'
         source: ['fact 104', 'winreg RegRestoreKey']
         strength: documented
         code: [failsim.driver.registry_commands.begin_edits]
@@ -2465,7 +2464,7 @@ chapters:
           - scenarios/open-regedit.yaml
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: cluster-exe
-        statement: 'cluster.exe has the documented switches of resource, group, node and cluster.'
+        statement: 'cluster.exe supports the documented switches for resources, groups, nodes, and the cluster.'
         source: ['fact 118', 'fact 119', 'fact 120', 'fact 121', 'TechNet cc785087', 'TechNet cc783967', 'TechNet cc781201']
         strength: documented
         code: [failsim.scenario.cluster_exe.parse]
@@ -2473,7 +2472,7 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/scenario/test_language.py::test_every_documented_word_is_in_the_table
       - id: cluster-exe-checkpoints
-        statement: 'cluster.exe adds, removes and lists checkpoints, also with a blank after the colon.'
+        statement: 'cluster.exe adds, removes, and lists checkpoints. It accepts a space after the switch''s colon.'
         source: ['fact 33', 'fact 34', 'TechNet cc785087', 'KB 912397']
         strength: documented
         code: [failsim.scenario.cluster_exe.parse]
@@ -2481,8 +2480,7 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - scenarios/remove-edit-add.yaml
       - id: cluster-exe-wait
-        statement: >-
-          /wait waits for the end, /wait:s so long; without it /online and /offline wait 10 s, group /moveto 20 s.
+        statement: '/wait waits until the operation finishes, and /wait:N waits up to N seconds. Without /wait, /online and /offline wait 10 s, and group /moveto waits 20 s.'
         source: ['fact 118', 'fact 119', 'fact 182', 'TechNet cc783967']
         strength: documented
         code: [failsim.scenario.cluster_exe.parse, failsim.driver.steps.RunStep]
@@ -2490,15 +2488,15 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_a_group_has_moved_when_it_is_online_again
       - id: cluster-exe-status
-        statement: 'cluster.exe ends with the Win32 code.'
+        statement: 'cluster.exe returns the Win32 error code as its exit code.'
         source: ['fact 122']
         strength: assumed
         code: [failsim.driver.prompt.conclude]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
-        fixed: 'general knowledge; scripts that only ask for 0 do not notice'
+        fixed: 'this is general knowledge, and it does not affect scripts that only test for 0'
       - id: cmdlets
-        statement: 'The FailoverClusters cmdlets do what cluster.exe does.'
+        statement: 'The FailoverClusters cmdlets have the same effects as the equivalent cluster.exe commands.'
         source: ['fact 35', 'fact 36', 'fact 123', 'page learn.microsoft.com/powershell/module/failoverclusters']
         strength: documented
         code: [failsim.scenario.powershell.parse]
@@ -2506,14 +2504,14 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/scenario/test_language.py::test_every_documented_word_is_in_the_table
       - id: cmdlet-wait
-        statement: 'A cmdlet waits to the end, with -Wait 0 not at all.'
+        statement: 'A cmdlet waits until its operation finishes. With -Wait 0, it returns immediately.'
         source: ['fact 124', 'page learn.microsoft.com/powershell/module/failoverclusters/stop-clusterresource']
         strength: documented
         code: [failsim.scenario.powershell.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: cmdlet-binding
-        statement: 'Scripts and plain lines bind parameters as PowerShell does. A parameter that is not modelled makes the command unresolved.'
+        statement: 'Scripts and single commands bind parameters as PowerShell does. A command with a parameter that failsim does not simulate is not analyzed.'
         source: ['page about_Parameters', 'page learn.microsoft.com/powershell/module/failoverclusters']
         strength: documented
         code: [failsim.scenario.binding.bind]
@@ -2521,21 +2519,21 @@ chapters:
           - tests/scenario/test_binding.py::test_a_line_gives_the_same_request_on_both_routes
           - tests/scenario/test_binding.py::test_a_binding_error_is_the_same_on_both_routes
       - id: cmdlet-input
-        statement: 'A piped node or group selects what it owns, and a piped cluster selects the cluster. Undocumented input is unresolved.'
+        statement: 'Piping a node or group to a cmdlet selects the objects that it owns, and piping a cluster selects that cluster. Undocumented pipeline input is not analyzed.'
         source: ['page learn.microsoft.com/powershell/module/failoverclusters']
         strength: documented
         code: [failsim.shells.powershell.clusters.take]
         pins:
           - tests/shells/test_cluster_commands.py::test_cluster_cmdlets
       - id: checkpoint-by-name
-        statement: 'Remove-ClusterCheckpoint needs no resource if only one has a checkpoint of that name.'
+        statement: 'Remove-ClusterCheckpoint needs no resource name if only one resource has a checkpoint with the given name.'
         source: ['fact 35']
         strength: documented
         code: [failsim.shells.powershell.clusters.take]
         pins:
           - tests/shells/test_cluster_commands.py::test_a_checkpoint_is_found_by_its_name
       - id: first-cluster-name
-        statement: 'If the scenario does not name the cluster, the first name in -Cluster or /cluster: is its name. Any other is a different cluster.'
+        statement: 'If the scenario does not name the cluster, the first name passed to -Cluster or /cluster: becomes its name. Any other name refers to a different cluster.'
         source: ['our default']
         strength: assumed
         code: [failsim.scenario.cluster_names.why_other]
@@ -2543,7 +2541,7 @@ chapters:
           - tests/shells/test_cluster_commands.py::test_a_second_cluster
         set: 'scenario: cluster.name'
       - id: unclustered-service
-        statement: 'A service is not clustered if every resource''s service is known, and the name neither matches one nor could be its display name.'
+        statement: 'A service is treated as not clustered if every resource''s service is known, and its name neither matches one of them nor could be the display name of one.'
         source: ['our default']
         strength: assumed
         code: [failsim.scenario.services.doubt_about]
@@ -2551,21 +2549,21 @@ chapters:
           - tests/shells/test_cluster_commands.py::test_service_names
         set: 'scenario: properties: ServiceName'
       - id: registry-cmdlets
-        statement: 'The registry provider''s cmdlets work on HKLM: paths, with the documented types.'
+        statement: 'The registry provider''s cmdlets work on HKLM: paths and support the documented value types.'
         source: ['fact 116', 'page about_Registry_Provider']
         strength: documented
         code: [failsim.scenario.powershell.parse, failsim.driver.edits.outcome]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: set-keeps-type
-        statement: 'Set-ItemProperty without -Type leaves a value its type, where the data fits it.'
+        statement: 'Set-ItemProperty without -Type keeps a value''s type if the data can be converted to it.'
         source: ['fact 184', 'page github.com/PowerShell/PowerShell RegistryProvider.cs']
         strength: documented
         code: [failsim.driver.edits.outcome]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: net-exe
-        statement: 'net start and net stop take the cluster service or the service of a resource.'
+        statement: 'net start and net stop accept the Cluster service or the service of a cluster resource.'
         source: ['fact 140', 'KB 188674']
         strength: documented
         code: [failsim.scenario.net_exe.parse]
@@ -2574,15 +2572,15 @@ chapters:
           - scenarios/started-by-hand.yaml
           - scenarios/graceful-stop.yaml
       - id: crypto-refused
-        statement: 'Crypto checkpoints are documented, and refused as not modelled.'
+        statement: 'Cryptographic checkpoints are documented, but failsim does not simulate them.'
         source: ['fact 25', 'MS-CMRP 3.1.1.1.1.1']
         strength: assumed
         code: [failsim.scenario.cluster_exe.parse, failsim.driver.listings.of_resource]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
-        fixed: 'not built; a command that asks for it is told so'
+        fixed: 'they are not implemented, and a command that uses them reports this'
       - id: control-codes
-        statement: 'Where a command''s error is that of a control code, it is the documented one.'
+        statement: 'When a command fails because of a cluster control code, it returns that control code''s documented error.'
         source: ['fact 14', 'fact 15', 'fact 16', 'fact 17', 'fact 18', 'fact 19']
         strength: documented
         code: [failsim.driver.cluster_commands._list]
@@ -2590,23 +2588,21 @@ chapters:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
       - id: pending-refuses
-        statement: 'A resource that is pending the other way refuses with ERROR_INVALID_STATE, a group on its way with ERROR_CLUSTER_GROUP_MOVING.'
+        statement: 'A resource that is pending in the opposite direction rejects a command with ERROR_INVALID_STATE. A moving group rejects it with ERROR_CLUSTER_GROUP_MOVING.'
         source: ['fact 125', 'SEC 4000-5999', 'MS-CMRP 3.1.4.1.18', 'MS-CMRP 3.1.4.1.19']
         strength: documented
         code: [failsim.driver.cluster_commands._resource]
         pins:
           - tests/stories/test_clauses.py::test_what_is_on_its_way_refuses_the_way_back
       - id: percent-signs
-        statement: 'In a batch file two percent signs are one; on the command line they stay two.'
+        statement: 'In a batch file, %% becomes one percent sign. On the command line, it stays as two.'
         source: ['fact 186']
         strength: documented
         code: [failsim.shells.batch.expanding.percent]
         pins:
           - tests/shells/test_batch.py::test_it_says_and_leaves_what_cmd_does
       - id: batch-files
-        statement: >-
-          A batch file is read as cmd reads it: variables are put in line by line, what stands in parentheses is read at
-          once, and errorlevel decides.
+        statement: 'Batch files are parsed as in cmd.exe: variables are expanded line by line, a block in parentheses is read as a whole, and errorlevel controls branching.'
         source: ['page learn.microsoft.com/windows-server/administration/windows-commands/cmd']
         strength: documented
         code: [failsim.shells.batch.parsing.read, failsim.shells.batch.running.Batch]
@@ -2621,20 +2617,20 @@ chapters:
         pins:
           - tests/shells/test_batch.py::test_a_node_that_restarts_leaves_and_comes_back
           - tests/shells/test_cluster_commands.py::test_a_restart_does_not_wait
-        fixed: 'how long a machine starts is its own affair; a script waits for it by what it asks'
-  - title: What a judge makes of it
+        fixed: 'boot time varies by computer, and a script that needs the node checks whether it is back'
+  - title: Results and fixes
     clauses:
       - id: one-fate
-        statement: 'Every write has exactly one fate, by the first rule that fits.'
+        statement: 'Every write has exactly one fate (its final outcome), determined by the first rule that matches.'
         source: ['our default']
         strength: assumed
         code: [failsim.judge.fate.judge]
         pins:
           - tests/laws/test_saves.py::test_every_write_has_exactly_one_fate
           - tests/reference/test_reference.py::test_the_reference_agrees
-        fixed: 'the product has no such word; the rules are in sim/docs/reference/fates.md'
+        fixed: 'fates exist only in failsim; the rules are in sim/docs/reference/fates.md'
       - id: edit-where-online
-        statement: 'The cure is to change the value on the hosting node while the resource is online.'
+        statement: 'The fix for a lost change is to make it on the owner node while the resource is online.'
         source: ['fact 12', 'fact 46', 'KB 174070', 'KB 199756']
         strength: documented
         code: [failsim.judge.advice.Rules.advice]
@@ -2642,7 +2638,7 @@ chapters:
           - tests/quality/test_advice.py::test_following_the_advice_cures_the_library
           - scenarios/online-edit.yaml
       - id: remove-repair-add
-        statement: 'Where that does not stand, the checkpoint is removed, the value repaired, the checkpoint added again.'
+        statement: 'If the change cannot be made online, the fix is to remove the checkpoint, correct the value, and add the checkpoint again.'
         source: ['fact 51', 'KB 912397']
         strength: documented
         code: [failsim.judge.advice.Rules.advice]
@@ -2652,7 +2648,7 @@ chapters:
           - scenarios/remove-edit-add.yaml
           - scenarios/ping-pong-cured.yaml
       - id: stuck-value
-        statement: 'A bad value saved while online is pressed on every repair made offline.'
+        statement: 'A bad value that was saved while the resource was online overwrites every correction made offline.'
         source: ['fact 48', 'fact 128', 'KB 290651', 'KB 912397']
         strength: observed
         code: [failsim.checkpoint.engine.before_online]
@@ -2661,73 +2657,80 @@ chapters:
           - scenarios/ping-pong.yaml
 
 disagreements:
-  - title: Whether the last node of a cluster with a witness needs it
-    one: 'Microsoft Premier Field Engineering and others: with an odd number of voting nodes the witness has no vote.'
-    other: 'askcore (2016-03-21): "we will not dynamically adjust the votes below three in a multi-node cluster with a witness".'
+  - title: Whether the last running node needs the witness
+    one: 'Microsoft Premier Field Engineering and others say that the witness has no vote if the number of voting nodes is odd.'
+    other: 'askcore (2016-03-21) says "we will not dynamically adjust the votes below three in a multi-node cluster with a witness".'
     decision: >-
-      The floor of three, from who supports the product and shows it: a last node of two keeps the second's and the
-      witness's votes, and stops where the witness fails. It is also what lets the other node form with a disk witness.
+      Keep at least three votes, because Microsoft's support team states and demonstrates this. When one of two nodes
+      remains, the other node and the witness keep their votes, and the remaining node stops if the witness fails.
+      This also lets the other node form the cluster with a disk witness.
     clauses: [votes-dynamic-witness, votes-never-below-three, wsfc-witness-fails]
-  - title: Whether a node has a vote where nobody has set its weight
-    one: 'MSDN nodes-nodeweight: the default of NodeWeight is 0.'
-    other: 'The same documentation, and every listing: each node has a vote unless it is taken away.'
+  - title: Whether a node has a vote by default
+    one: 'MSDN nodes-nodeweight says that the default NodeWeight is 0.'
+    other: 'The same documentation, and every published listing, shows that each node has a vote unless it is removed.'
     decision: >-
-      1: a cluster none of whose nodes votes could not form. The page's default is that of a property that is absent.
+      The default is 1, because a cluster with no voting nodes could not form. The page gives the default for a
+      missing property.
     clauses: [votes-weight]
-  - title: Whether an engine has to watch at all
-    one: 'MS-CMRP 3.1.4.3.1.21 (and .28, .29): "The server MAY choose to detect changes in the registry data".'
-    other: 'the next sentence of the same section says that the server "SHOULD monitor changes"; KB 174070 has it as what the product does, and adds a save at offline, of which the protocol says nothing.'
+  - title: Whether the cluster must monitor checkpointed keys
+    one: 'MS-CMRP 3.1.4.3.1.21 (and .28, .29) says "The server MAY choose to detect changes in the registry data".'
+    other: 'The next sentence says that the server "SHOULD monitor changes". KB 174070 says that Windows Server does so, and that it also saves when a resource goes offline, which the protocol does not mention.'
     decision: >-
-      The clause is a SHOULD, the stronger of the two; the default does as the product does, and `cluster: {engine:
-      {saves_on_change: false, saves_on_offline: false}}` is the least that the protocol allows.
+      Treat monitoring as a SHOULD, the stronger of the two. By default, failsim behaves like Windows Server. For the
+      minimum that the protocol allows, set `cluster: {engine: {saves_on_change: false, saves_on_offline: false}}`.
     clauses: [watch-while-online, save-on-change, save-at-offline]
-  - title: What becomes of a change made while the resource is offline
-    one: 'KB 174070: it "may not be replicated or may be lost".'
-    other: 'MSDN checkpointing: it is overwritten with checkpointed data when the resource comes online.'
+  - title: What happens to a change made while the resource is offline
+    one: 'KB 174070 says that it "may not be replicated or may be lost".'
+    other: 'MSDN checkpointing says that it is overwritten with checkpointed data when the resource comes online.'
     decision: >-
-      Overwritten, always: it follows from the MUST of the restore, KB 188674 saw it happen, and "may" is true of it as
-      well, since the change stands as long as the resource stays offline there.
+      The change is always overwritten. The protocol requires the restore, and KB 188674 reports this result. "May" is
+      also accurate, because the change remains for as long as the resource stays offline on that node.
     clauses: [offline-edit-overwritten, restore-replaces]
-  - title: How long a challenger waits for the quorum disk
-    one: 'Microsoft in a newsgroup (2004-07-14): the bus is reset, then 10 s are waited, while the owner renews every 3 s.'
-    other: 'another account of NT 4.0 (toasters mailing list): two intervals of renewal, which are 6 s.'
+  - title: How long a challenging node waits for the quorum disk
+    one: 'A Microsoft newsgroup post (2004-07-14) says that the node resets the bus and waits 10 s, while the owner renews its reservation every 3 s.'
+    other: 'An account of NT 4.0 (toasters mailing list) says that it waits two renewal intervals, or 6 s.'
     decision: >-
-      10 s, from who made it and told with all its steps; `timing: {arbitration_wait: 6s}` is the other account. Both
-      are longer than one renewal, so that no verdict of who wins depends on it.
+      Wait 10 s, because that source is Microsoft and describes every step. To follow the other source, set `timing:
+      {arbitration_wait: 6s}`. Both waits are longer than one renewal interval, so the same node wins either way.
     clauses: [challenge-waits, reservation-renewed]
-  - title: How often a resource is restarted before its group moves, from Server 2008 on
-    one: 'MSDN resources-restartthreshold: the default is 3.'
-    other: 'KB 947712: "the default recovery behavior has changed ... only one restart in a 15-minute period"; KB 228923 says the same.'
+  - title: How many times a resource is restarted before failover in Windows Server 2008 and later
+    one: 'MSDN resources-restartthreshold says that the default is 3.'
+    other: 'KB 947712 says "the default recovery behavior has changed ... only one restart in a 15-minute period", and KB 228923 agrees.'
     decision: >-
-      Once, from the two articles that are about this very change; the page of the property has the number of the
-      generation before. `defaults: {RestartThreshold: 3}` is the other.
+      Restart once, because both articles describe this specific change. The MSDN page gives the default of earlier
+      versions. To follow it, set `defaults: {RestartThreshold: 3}`.
     clauses: [restart-threshold, one-restart]
-  - title: Whether a resource on its way online can be told to come online
-    one: 'MS-CMRP 3.1.4.1.18 and .19: in any pending state the call fails with ERROR_INVALID_STATE.'
-    other: 'here only the way back is refused: the same way is accepted, and with /wait waited for.'
+  - title: Whether a resource that is coming online accepts another online command
+    one: 'MS-CMRP 3.1.4.1.18 and .19 say that the call fails with ERROR_INVALID_STATE in any pending state.'
+    other: 'failsim rejects only a command in the opposite direction. It accepts a command in the same direction, and waits for it with /wait.'
     decision: >-
-      Known, and left: neither answer changes what becomes of the resource, and no other command of a scenario waits for
-      one that comes online by itself. At a console, ask for its status until it is online.
+      Keep this known difference. It does not change the resource's final state, and a scenario has no other command
+      that waits for a resource that is coming online automatically. On a real cluster, query the status until the
+      resource is online.
     clauses: [pending-refuses]
-  - title: What is left of a group that has failed over too often
-    one: 'KB 197047: the failed resource stays offline, and the group does not move.'
-    other: 'TechNet cc786993 (Server 2003): the Cluster service "fails all other resources in the group and leaves the entire group offline".'
+  - title: What happens to a group that exceeds its failover threshold
+    one: 'KB 197047 says that the failed resource stays offline and the group does not move.'
+    other: 'TechNet cc786993 (Server 2003) says that the Cluster service "fails all other resources in the group and leaves the entire group offline".'
     decision: >-
-      The article, which is about this mechanism: what failed, and what depends on it, is down. The page is the help of a
-      dialog, with one example.
+      Follow the KB article, which is specifically about this mechanism: only the failed resource and its dependents
+      are down. The TechNet page is help text for a dialog box, with one example.
     clauses: [failover-threshold]
-  - title: Which of Online and 206 is a group's number
-    one: 'MSDN clusresgroup-state: a group that is online has state 0.'
-    other: 'the page of clusapi.h prints Online = 206.'
-    decision: 'A documentation error (the headers have 0); the words are what is shown here, and no number.'
+  - title: The numeric state of an online group
+    one: 'MSDN clusresgroup-state says that an online group has state 0.'
+    other: 'The page for clusapi.h shows Online = 206.'
+    decision: >-
+      206 is a documentation error; the headers define 0. failsim shows state names, not numbers.
     clauses: [group-states]
-  - title: Whether 255 characters are a name or a path
-    one: 'learn.microsoft.com, registry element size limits: the 255 characters of a key name cover the full path.'
-    other: 'every registry has longer paths, and Wine 8.0 takes them (it takes a single name of 256 as well, which nobody documents).'
-    decision: 'By name, as practice has it; a name of 256 is refused, as the page has it, against Wine.'
+  - title: Whether the 255-character limit applies to a key name or to the full path
+    one: 'learn.microsoft.com (registry element size limits) says that the 255 characters include the full path.'
+    other: 'Every real registry has longer paths, and Wine 8.0 accepts them. Wine also accepts a single name of 256 characters, which is not documented.'
+    decision: >-
+      Apply the limit to each name, as real registries do. Reject a name of 256 characters, as documented, even though
+      Wine accepts it.
     clauses: [name-limits, limit-is-by-component, limit-errors]
-  - title: Whether a checkpointed key begins with a backslash
-    one: 'MSDN clusctl-resource-add-registry-checkpoint: a leading backslash makes the call fail.'
-    other: 'a support blog of Microsoft (2010-06-21) types one after /addcheckpoints:.'
-    decision: 'It fails: the reference of the call outweighs an example that may never have been run.'
+  - title: Whether a checkpointed key can start with a backslash
+    one: 'MSDN clusctl-resource-add-registry-checkpoint says that a leading backslash makes the call fail.'
+    other: 'A Microsoft support blog (2010-06-21) shows one after /addcheckpoints:.'
+    decision: >-
+      The call fails. The API reference outweighs an example that might never have been run.
     clauses: [add-leading-backslash, add-leading-backslash-number]
