@@ -16,7 +16,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster import database
 from failsim.cluster.plan import QuorumPlan
 from failsim.cluster.profile import COUNTS, GENERATIONS, TIMERS
-from failsim.report.fidelity import Clause, Strength, markdown, read, show
+from failsim.report.fidelity import MEANINGS, Clause, Strength, markdown, read, show
 from rich.console import Console
 
 from tests import sizes
@@ -179,6 +179,14 @@ def test_the_table_fits_its_terminal(width: int) -> None:
     text = out.getvalue()
     assert [line for line in text.splitlines() if len(line) > width and " " in line.strip()] == []
     assert " ".join(text.split()).count("assumed: ") >= 50
+
+
+def test_both_listings_explain_every_strength() -> None:
+    out = io.StringIO()
+    show(LEDGER, Console(file=out, width=200, highlight=False))
+    for strength in Strength:
+        assert f"{strength}: {MEANINGS[strength]}" in out.getvalue()
+        assert f"| {strength} | {MEANINGS[strength]} |" in markdown(LEDGER)
 
 
 def test_the_door(capsys: pytest.CaptureFixture[str]) -> None:

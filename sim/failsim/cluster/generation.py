@@ -24,7 +24,7 @@ interval: the resource type's."""
 
 STAGES = ("regroup_activate", "regroup_closing", "regroup_pruning", "regroup_cleanup_1", "regroup_cleanup_2")
 """The timers of the stages of a regroup (`failsim.cluster.regroup`)."""
-UNTIMED = "no document gives the times of a regroup's stages (fact 76): none beside the arbitration"
+UNTIMED = "the duration of regroup stages is not documented (fact 76); only arbitration takes time"
 
 
 class Profile(StrEnum):

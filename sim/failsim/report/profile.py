@@ -19,7 +19,7 @@ def show(profile: Profile, release: str | None, out: Console) -> None:
     """Every number of one release, and who gives it."""
     generation = GENERATIONS[profile]
     named = release_of(profile, release)
-    say(out, f"{profile}, Windows {named} (of {', '.join(generation.releases)})", style="bold")
+    say(out, f"Profile {profile}, version {named} (available: {', '.join(generation.releases)})", style="bold")
     for title, found in chapters(generation):
         out.print()
         say(out, title, style="bold")
@@ -29,8 +29,9 @@ def show(profile: Profile, release: str | None, out: Console) -> None:
             word = "assumed: " if stands.assumed else ""
             say(out, f"{word}{stands.source}", indent=4, hang=2, style="yellow" if stands.assumed else "dim")
     out.print()
-    say(out, f"Checkpoint images: {generation.images}; {generation.images_source}", hang=2)
-    say(out, f"Entries in the event log: {generation.log_source}")
+    say(out, f"Checkpoints are stored {generation.images}.", hang=2)
+    say(out, generation.images_source, indent=4, hang=2, style="dim")
+    say(out, f"Event log source: {generation.log_source}")
 
 
 def differences(out: Console) -> None:
@@ -46,12 +47,12 @@ def differences(out: Console) -> None:
             shown = [_stated(title, each, tables[which].get(name)) for which, each in enumerate(generations)]
             if len(set(shown)) > 1:
                 table.add_row(name, *shown)
-    table.add_row("checkpoint images", *(each.images for each in generations))
-    table.add_row("event log", *(each.log_source for each in generations))
+    table.add_row("checkpoint storage", *(each.images for each in generations))
+    table.add_row("event log source", *(each.log_source for each in generations))
     out.print(table)
 
 
-TIMES, COUNTS, QUORUM = "Times (timing:)", "Counts (timing:)", "Quorum (quorum:)"
+TIMES, COUNTS, QUORUM = "Timers (set under timing:)", "Limits (set under timing:)", "Quorum (set under quorum:)"
 
 
 def chapters(generation: Generation) -> Iterator[tuple[str, dict[str, Number]]]:
@@ -59,12 +60,12 @@ def chapters(generation: Generation) -> Iterator[tuple[str, dict[str, Number]]]:
     yield TIMES, generation.timers
     yield COUNTS, generation.counts
     yield QUORUM, generation.quorum
-    yield "Properties of a resource", generation.resource
-    yield "Properties of a group", generation.group
+    yield "Resource properties", generation.resource
+    yield "Group properties", generation.group
 
 
 def _stated(title: str, generation: Generation, number: Number | None) -> str:
-    return "none" if number is None else worth(title, generation.at(number, generation.release))
+    return "n/a" if number is None else worth(title, generation.at(number, generation.release))
 
 
 def worth(title: str, number: Number) -> str:

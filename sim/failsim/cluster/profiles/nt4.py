@@ -23,17 +23,20 @@ NT4 = Generation(
     timers={
         "heartbeat": Number(
             1200 * MILLISECOND,
-            "KB 892422 is of 2000 and 2003; for NT 4.0 it is the best guess (fact 74)",
+            "same as in Windows 2000 and 2003 (KB 892422); not documented for NT 4.0 (fact 74)",
             True,
             (Since("2000", 1200 * MILLISECOND, "KB 892422 (fact 74)"),),
         ),
-        "reservation_renewal": Number(3 * SECOND, "Nash, Microsoft, 2004-07-14 (fact 78)"),
-        "arbitration_wait": Number(10 * SECOND, "Nash, Microsoft, 2004-07-14 (fact 78)"),
+        "reservation_renewal": Number(3 * SECOND, "newsgroup post by Nash, Microsoft, 2004-07-14 (fact 78)"),
+        "arbitration_wait": Number(10 * SECOND, "newsgroup post by Nash, Microsoft, 2004-07-14 (fact 78)"),
         **ALIKE,
     },
     counts={
         "heartbeats_missed": Number(
-            6, "KB 892422 is of 2000 and 2003 (fact 74)", True, (Since("2000", 6, "KB 892422 (fact 74)"),)
+            6,
+            "same as in Windows 2000 and 2003 (KB 892422); not documented for NT 4.0 (fact 74)",
+            True,
+            (Since("2000", 6, "KB 892422 (fact 74)"),),
         ),
         "quorum_log_size": Number(65_536, "KB 225081, KB 257897: 64 KB (fact 91)"),
     },
@@ -41,8 +44,8 @@ NT4 = Generation(
         "RestartAction": Number(2, "MSDN resources-restartaction (fact 65)"),
         "RestartThreshold": Number(3, "MSDN resources-restartthreshold (fact 65); KB 947712"),
         "RestartPeriod": Number(900_000, "MSDN resources-restartperiod (fact 65)"),
-        "RestartDelay": Number(0, "MSDN resources-restartdelay came with Server 2012: before it, none (fact 66)"),
-        "RetryPeriodOnFailure": Number(NEVER, "KB 228923: it came with 2000, disabled until somebody sets it"),
+        "RestartDelay": Number(0, "MSDN resources-restartdelay: no delay before Windows Server 2012 (fact 66)"),
+        "RetryPeriodOnFailure": Number(NEVER, "KB 228923: introduced in Windows 2000, disabled by default"),
         "LooksAlivePollInterval": Number(NEVER, "MSDN resources-looksalivepollinterval (fact 63)"),
         "IsAlivePollInterval": Number(NEVER, "MSDN resources-isalivepollinterval (fact 63)"),
         "PendingTimeout": Number(180_000, "MSDN resources-pendingtimeout (fact 64)"),
@@ -55,9 +58,9 @@ NT4 = Generation(
         "FailbackWindowEnd": Number(NEVER, "MSDN groups-failbackwindowend (fact 69)"),
     },
     quorum={
-        "dynamic": Number(0, "MSDN clusters-dynamicquorum came with Server 2012"),
-        "dynamic_witness": Number(0, "MSDN witnessdynamicweight came with Server 2012 R2"),
-        "tie_breaker": Number(0, "page dizdarevic.ba 2013-10: it came with Server 2012 R2"),
+        "dynamic": Number(0, "MSDN clusters-dynamicquorum: introduced in Windows Server 2012"),
+        "dynamic_witness": Number(0, "MSDN witnessdynamicweight: introduced in Windows Server 2012 R2"),
+        "tie_breaker": Number(0, "blog dizdarevic.ba 2013-10: introduced in Windows Server 2012 R2"),
     },
     obligations=MSCS,  # KB 174070 (fact 1)
     images=Images.QUORUM_DISK,

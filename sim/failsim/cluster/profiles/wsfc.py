@@ -32,18 +32,18 @@ WSFC = Generation(
     timers={
         "heartbeat": Number(1 * SECOND, "MSDN clusters-samesubnetdelay (fact 75)"),
         "reservation_renewal": Number(
-            3 * SECOND, "as before it: no document gives the defence of a persistent reservation (fact 82)", True
+            3 * SECOND, "same as in nt4; not documented for persistent reservations (fact 82)", True
         ),
         "arbitration_wait": Number(
             7 * SECOND,
-            "MSDN storage-pools-arbitrate: 'If arbitration is applied, 7 seconds are added', of a pool; that a single "
-            "disk takes as long is assumed",
+            "a single disk takes as long as a storage pool (MSDN storage-pools-arbitrate: 'If arbitration is applied, "
+            "7 seconds are added')",
             True,
         ),
-        "witness_check": Number(5 * SECOND, "a witness is a resource, and is polled as one (fact 63)", True),
-        "witness_restart": Number(15 * MINUTE, "MSDN witnessrestartinterval: of a file share witness that failed"),
-        "quarantine_period": Number(60 * MINUTE, "from Server 2016 on: 'three times within an hour' (fact 169)"),
-        "quarantine_duration": Number(120 * MINUTE, "from Server 2016 on: QuarantineDuration (fact 169)"),
+        "witness_check": Number(5 * SECOND, "a witness is polled like any other resource (fact 63)", True),
+        "witness_restart": Number(15 * MINUTE, "MSDN witnessrestartinterval: for a failed file share witness"),
+        "quarantine_period": Number(60 * MINUTE, "'three times within an hour', Server 2016 and later (fact 169)"),
+        "quarantine_duration": Number(120 * MINUTE, "QuarantineDuration, Server 2016 and later (fact 169)"),
         **ALIKE,
     },
     counts={
@@ -52,10 +52,8 @@ WSFC = Generation(
             "MSDN clusters-samesubnetthreshold (fact 75)",
             since=(Since("2016", 10, "windowsitpro 2017-03-01 (fact 75)"),),
         ),
-        "quarantine_threshold": Number(3, "from Server 2016 on: QuarantineThreshold (fact 169)"),
-        "quorum_log_size": Number(
-            65_536, "KB 225081 is of the generation before; for a disk witness no document gives it", True
-        ),
+        "quarantine_threshold": Number(3, "QuarantineThreshold, Server 2016 and later (fact 169)"),
+        "quorum_log_size": Number(65_536, "same as in nt4 (KB 225081); not documented for a disk witness", True),
     },
     resource={
         "RestartAction": Number(2, "MSDN resources-restartaction (fact 65)"),
@@ -64,7 +62,7 @@ WSFC = Generation(
         "RestartPeriod": Number(900_000, "MSDN resources-restartperiod (fact 65)"),
         "RestartDelay": Number(
             0,
-            "MSDN resources-restartdelay came with Server 2012: before it, none (fact 66)",
+            "MSDN resources-restartdelay: no delay before Windows Server 2012 (fact 66)",
             since=(Since("2012", 500, "MSDN resources-restartdelay (fact 66)"),),
         ),
         "RetryPeriodOnFailure": Number(3_600_000, "MSDN resources-retryperiodonfailure (fact 66); KB 947712"),
@@ -73,7 +71,7 @@ WSFC = Generation(
         "PendingTimeout": Number(180_000, "MSDN resources-pendingtimeout (fact 64)"),
     },
     group={
-        "FailoverThreshold": Number(NEVER, "MSDN groups-failoverthreshold: nodes minus 1 from 2008 (fact 67)"),
+        "FailoverThreshold": Number(NEVER, "MSDN groups-failoverthreshold: the number of nodes minus 1 (fact 67)"),
         "FailoverPeriod": Number(6, "MSDN groups-failoverperiod (fact 67)"),
         "AutoFailbackType": Number(0, "MSDN groups-autofailbacktype (fact 69)"),
         "FailbackWindowStart": Number(NEVER, "MSDN groups-failbackwindowstart (fact 69)"),
@@ -82,21 +80,21 @@ WSFC = Generation(
     quorum={
         "dynamic": Number(
             0,
-            "MSDN clusters-dynamicquorum came with Server 2012",
+            "MSDN clusters-dynamicquorum: introduced in Windows Server 2012",
             since=(Since("2012", 1, "MSDN clusters-dynamicquorum: default TRUE"),),
         ),
         "dynamic_witness": Number(
             0,
-            "MSDN witnessdynamicweight came with Server 2012 R2",
-            since=(Since("2012 R2", 1, "page askcore 2016-03-21, Behavior of Dynamic Witness"),),
+            "MSDN witnessdynamicweight: introduced in Windows Server 2012 R2",
+            since=(Since("2012 R2", 1, "blog askcore 2016-03-21, Behavior of Dynamic Witness"),),
         ),
         "tie_breaker": Number(
             0,
-            "page dizdarevic.ba 2013-10: it came with Server 2012 R2",
-            since=(Since("2012 R2", 1, "page dizdarevic.ba 2013-10, Tie breaker for 50% node split"),),
+            "blog dizdarevic.ba 2013-10: introduced in Windows Server 2012 R2",
+            since=(Since("2012 R2", 1, "blog dizdarevic.ba 2013-10, Tie breaker for 50% node split"),),
         ),
     },
     obligations=MONITORING,  # a save at offline is documented of NT 4.0 to 2003 alone (fact 178)
     images=Images.DATABASE,
-    images_source="assumed: it is general knowledge (fact 30), and MSDN checkpointing says 'the quorum resource'",
+    images_source="assumed: general knowledge (fact 30); MSDN checkpointing says 'the quorum resource'",
 )
