@@ -280,6 +280,7 @@ WRONG = [
     (("run", EDIT, "--sed", "7"), "No such option"),
     (("run", EDIT, "--seed", "x"), "not a valid integer"),
     (("run", EDIT, "--until", "soon"), "expected a number and a unit"),
+    (("check", EDIT, "--within", "10"), "--within '10': add a unit"),
     (("run", EDIT, "--policy", "marge"), "is not one of"),
     (("profile", "nt4", "--release", "2016"), "for profile 'nt4'; must be NT 4.0, 2000 or 2003"),
     (("profile", "--release", "2016"), "--release requires a profile"),

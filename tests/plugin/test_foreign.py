@@ -136,3 +136,9 @@ def test_a_first_user_has_a_failing_scenario_in_ci(foreign: Foreign, tmp_path: P
     assert [each.returncode for each in done] == [0, 1], done
     assert "scenarios/port.yaml: writes: edit: expected kept, found lost (offline-edit)" in done[-1].stderr
     assert 'failures="1"' in (tmp_path / "out" / "junit.xml").read_text(encoding="utf-8")
+
+
+def test_the_wheel_has_the_examples(foreign: Foreign, tmp_path: Path) -> None:
+    assert foreign.python("-m", "failsim", "examples", "--copy", str(tmp_path))[0] == 0
+    assert {path.name for path in tmp_path.iterdir()} == {path.name for path in (ROOT / "scenarios").glob("*.*")}
+    assert foreign.python("-m", "failsim", "run", str(tmp_path / "helpful-tool.yaml"))[0] == 0

@@ -214,7 +214,7 @@ def test_a_hive_beside_the_scenario_is_restored(tmp_path: Path) -> None:
 @pytest.mark.parametrize("data", [b"", b"no hive", write_hive(HIVE)[:5000]])
 def test_a_file_that_is_no_hive_is_refused_with_its_place(tmp_path: Path, data: bytes) -> None:
     (tmp_path / "saved.hiv").write_bytes(data)
-    with pytest.raises(failsim.ScenarioError, match="cannot read .* as a hive") as caught:
+    with pytest.raises(failsim.ScenarioError, match=r"cannot read .* as a hive") as caught:
         failsim.loads(text(RESTORE), folder=tmp_path)
     assert caught.value.line == BASE.count("\n") + 2
 

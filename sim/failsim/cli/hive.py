@@ -33,7 +33,7 @@ def _path(_context: click.Context, _option: click.Parameter, text: str | None) -
 
 
 _key = click.option(
-    "--key", metavar="KEY", callback=_path, help="Use only this key of a .reg file, such as HKLM\\SOFTWARE\\Contoso."
+    "--key", metavar="KEY", callback=_path, help="Registry key to treat as the root, such as HKLM\\SOFTWARE\\Contoso."
 )
 
 
