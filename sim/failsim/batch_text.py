@@ -52,7 +52,7 @@ def read_batch(data: bytes, code_page: int, console: int | None = None) -> Batch
         try:
             texts.append(text := ansi(line, UTF_8 if as_utf8 else page or first))
         except TextError as error:
-            problem = f"the line is not valid in code page {page or first}; save the file in it, or correct 'chcp'"
+            problem = f"the line is not valid in code page {page or first}; change the file's encoding or its 'chcp'"
             raise TextError(number, error.column, problem) from None
         if remark or line.isascii() or _COMMENT.match(text) or _SHOWN.match(text):
             continue
@@ -61,7 +61,7 @@ def read_batch(data: bytes, code_page: int, console: int | None = None) -> Batch
             how = "analyzed as UTF-8, but cmd.exe would read it" if as_utf8 else "UTF-8, but cmd.exe reads it"
             remark = f"{number}: {word} is {how} in code page {page or first}; put 'chcp 65001' above it"
         elif page is None and console is None:
-            remark = f"{number}: read in OEM code page {first}, as {word}; if that is wrong, put 'chcp NUMBER' above it"
+            remark = f"{number}: read as {word} in OEM code page {first}; if that is wrong, put 'chcp NUMBER' above it"
     found = Text("\n".join(texts), "utf-8" if as_utf8 else f"cp{first}")
     return Batch(found, None if as_utf8 else first, remark)
 

@@ -17,7 +17,7 @@ _ABOVE = re.compile(rf"\s*{_MARKER}", re.IGNORECASE)
 _BESIDE = re.compile(rf"[\s;&|)}}]{_MARKER}", re.IGNORECASE)
 """A marker behind a command, as in `notify.exe  # failsim: harmless`."""
 
-UNACCOUNTED = "the interpreter ended without accounting for its commands, which is a bug in failsim"
+UNACCOUNTED = "failsim did not record which commands ran; this is a bug in failsim"
 
 
 @lru_cache(64)
@@ -59,7 +59,7 @@ def settled(asked: Ask, text: str, surroundings: Surroundings) -> Ask:
     else:
         return asked
     if _is_marked(entry.location, text, surroundings):
-        return Note(Entry(Status.ASSUMED, entry.location, entry.text, "a comment declares it harmless"))
+        return Note(Entry(Status.ASSUMED, entry.location, entry.text, "declared harmless by a comment"))
     why, remedy = str(entry.why), entry.remedy or remedy_of(entry.why) or MARK_HARMLESS
     code = entry.code or code_of(entry.why)
     if isinstance(asked, PassOver):

@@ -32,12 +32,12 @@ class Addressing(Struct, frozen=True):
         location = (asked.location if isinstance(asked, Enter) else None) or Location(line)
         why = why_other(name, self.first, names)
         if not why and self.local and not (self.first or names.cluster):
-            why = f"earlier commands changed the local cluster, and it is not known whether that is {show(name)}"
+            why = f"earlier commands changed the local cluster, which may or may not be {show(name)}"
         if why and isinstance(asked, Look) and command.shell is Shell.POWERSHELL:
             return self, (Answer(1, OTHER_CLUSTER, why),)
         if why:
             return self, (PassOver(location.main_line, command.text, why, location, NAME_IT), Answer())
         if self.first or names.cluster:
             return self, (asked,)
-        assumed = Entry(Status.ASSUMED, location, name, "this is assumed to be the name of the simulated cluster")
+        assumed = Entry(Status.ASSUMED, location, name, "treated as the name of the simulated cluster")
         return Addressing(name), (Note(assumed), asked)

@@ -59,7 +59,7 @@ def copied(
         if not files and around.has(source, disks, node) is False:
             return None
         if not files and set("*?").isdisjoint(name):
-            files = {name: Written("", f"depends on {source}, which is not beside the script")}
+            files = {name: Written("", f"depends on the file {source}, which is not in the script's folder")}
     into = folder or target.endswith(("\\", "/", ":", ".")) or bool(ntpath.splitext(name)[1] and not _ending(target))
     for inner, content in files.items():
         disks = disks.having(f"{target}\\{inner}" if into else target, there or node, content)

@@ -12,8 +12,8 @@ from failsim.shells.reasons import Reason
 from msgspec import Struct
 
 HIDDEN_DATA = Reason(
-    "depends on a value that was masked or not collected",
-    "run 'failsim import', and put the real data in the cluster file",
+    "depends on a registry value that was masked or not collected",
+    "create a cluster file with 'failsim import', and enter the real value there",
 )
 """The reason for whatever depends on a placeholder (`failsim.registry.placeholders`)."""
 
@@ -60,13 +60,13 @@ class Described(Struct, frozen=True):
     @property
     def lack(self) -> str:
         """Why a key is unknown, as it reads after the key's name."""
-        return "is not listed in the scenario" if self.collected is None else "was not collected"
+        return "is not listed in the cluster file" if self.collected is None else "was not collected"
 
     def reason(self, key: KeyPath, name: str = "") -> Reason:
         """The reason for whatever depends on an unknown key, or on an unknown value in it."""
         if self.collected is None:
             return Reason(windows.not_listed(key, name), self.remedy(key))
-        what = f"{name} in {as_typed(key)}" if name else as_typed(key)
+        what = f"the value {name} in {as_typed(key)}" if name else as_typed(key)
         return Reason(f"depends on {what}, which was not collected", self.remedy(key))
 
     def remedy(self, key: KeyPath) -> str:

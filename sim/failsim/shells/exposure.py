@@ -44,7 +44,7 @@ def exposure(guess: Guess, answers: Sequence[Answer], ticket: str) -> str:
         owners = {each.get("OwnerNode").get("Name") for each in meant}
         if not any(node in owners or node.startswith(OWNER) for node in nodes):
             there = "a node that does" if nodes[0].startswith("<") else f"{nodes[0]}, which does"
-            return f"the ticket is on {there} not own {meant[0].get('Name')}"
+            return f"this step runs on {there} not own {meant[0].get('Name')}"
     return ""
 
 

@@ -7,11 +7,20 @@ from failsim.history.account import STOPPED
 MISSING_FILE = "missing-file"
 """The code of a reason: nobody knows whether a file exists."""
 
-MARK_HARMLESS = "if it changes no registry key, service or cluster, put a 'failsim: harmless' comment on or above it"
+MARK_HARMLESS = (
+    "if it does not change the registry, a service or the cluster, add a 'failsim: harmless' comment above it"
+)
 """The remedy for a command that no other option settles."""
 
-DESCRIBE_INPUT = "check that the cluster file or the arguments after '--' supply what it should work on"
+DESCRIBE_INPUT = "check that its target is listed in the cluster file or passed as an argument after '--'"
 """The remedy for a command that had nothing to work on."""
+
+
+SUPPLY_FILE = "copy the file to the script's folder"
+"""The remedy for a file that the script reads."""
+
+NEEDS_EDIT = "needs-edit"
+"""The code of a reason whose remedy is an edit to the script."""
 
 
 class Reason(str):
@@ -32,8 +41,20 @@ class Reason(str):
 def stopped(why: str) -> Reason:
     """The reason for a command that does not run because the script has met an error, or has given up."""
     return Reason(
-        why, "make the script get this far, with --on NODE, arguments after '--' or the cluster file", STOPPED
+        why,
+        "fix the earlier problem; the script may need --on NODE, arguments after '--' or a fuller cluster file",
+        STOPPED,
     )
+
+
+def needs_edit(why: str, fix: str) -> Reason:
+    """The reason for a command that has to be rewritten, with the edit to make."""
+    return Reason(why, fix, NEEDS_EDIT)
+
+
+def may_not_exist(path: str) -> Reason:
+    """The reason for a command that depends on whether a file exists."""
+    return Reason(f"depends on whether {path} exists, which is unknown", SUPPLY_FILE, MISSING_FILE)
 
 
 def prefixed(prefix: str, why: str) -> str:

@@ -55,7 +55,7 @@ class Restarts(Struct, frozen=True):
                 error = Win32.RPC_S_SERVER_UNAVAILABLE
                 return self, (Answer(1, error.title, error.text),)
             case Enter(command=command, location=location) if not only_reads(command):
-                why = f"it may run before, while or after {self.due[0].node} shuts down: nothing has waited for that"
+                why = f"it may run before or after {self.due[0].node} shuts down, because the script does not wait"
                 return self, (PassOver(line, command.text, why, location, _REMEDY), asked)
         return self, (asked,)
 
@@ -69,7 +69,7 @@ class Restarts(Struct, frozen=True):
         back = _Due(shutdown.delay + BOOT, request.node, replace(asked, command=start) if shutdown.restarts else None)
         due = (*self.due, _Due(shutdown.delay, request.node, asked, leaves=True), back)
         begun = replace(self, due=tuple(sorted(due, key=lambda each: each.after)))
-        why = f"{request.node} is assumed to be back after 2 minutes, before any later step that is typed by hand"
+        why = f"{request.node} is back up after 2 minutes, before any later manual step"
         notes = (Note(Entry(Status.ASSUMED, asked.location, command.text, why)),) if shutdown.restarts else ()
         if shutdown.waits or (self.by_hand and shutdown.delay <= PATIENCE):
             return replace(self, due=()), (*notes, *begun._finish())

@@ -90,8 +90,8 @@ Step = Instruction | Left | Guess
 Piece = Part | PassOver | Claim | Given | Note | Guess
 
 _EDITS = RegistryRequest | SetParameters | AddCheckpoints | RemoveCheckpoints
-_UNSURE = "this sentence was not understood, and an edit at this point would be lost"
-_NO_CHANGE = "no registry change in this ticket was understood"
+_UNSURE = "failsim did not understand this sentence, and a registry change at this point would be lost"
+_NO_CHANGE = "failsim found no registry change that it understands in this ticket"
 _WRITE_COMMAND = "write the change as a command, or as 'set VALUE to 5 in KEY'"
 
 WAITS, AT_MOST = 10_000_000, 60
@@ -195,7 +195,7 @@ class Sequence:
             return look
         self.queue = self.queue[1:]
         why = exposure(head, self.answers, self.ticket.words)
-        return _unresolved(head.line, head.text, f"{_UNSURE}, because {why}", SETTLE_SENTENCE) if why else None
+        return _unresolved(head.line, head.text, f"{_UNSURE} because {why}", SETTLE_SENTENCE) if why else None
 
     def _settles(self, ask: Ask) -> bool:
         """Whether an ask shows that the ticket's change was found, or already makes the result inconclusive."""
@@ -274,7 +274,9 @@ class Sequence:
         if found and self.looked < AT_MOST:
             return Pause(WAITS)
         self.at, self.looked = self.at + 1, 0
-        return PassOver(claim.line, claim.text, f"it is not so: {found}") if found else None
+        return (
+            PassOver(claim.line, claim.text, f"this does not match the simulated cluster: {found}") if found else None
+        )
 
     def _place(self, part: Part, answer: Answer | None) -> str | None:
         """The node of a part; None: the cluster has to be asked who hosts the role."""
@@ -327,7 +329,11 @@ def _not_reached(skipped: Iterable[Piece], instead: str) -> Iterator[Note]:
 def _instead(claim: Claim, answer: Answer | None) -> str:
     """How it is instead of what a text says; empty: it is so."""
     thing = answer.things[0] if answer is not None and answer.things else None
-    return "it is not there" if thing is None else claim.unlike(str(thing.get("State")), _owner(answer) or "")
+    return (
+        "the cluster has no object with that name"
+        if thing is None
+        else claim.unlike(str(thing.get("State")), _owner(answer) or "")
+    )
 
 
 def _status(thing: Thing) -> Command:
@@ -407,7 +413,7 @@ def _in_sessions(found: Iterable[Step], text: str, names: Names) -> Iterator[Ste
             node = find(opens["nodes"].partition(".")[0], names.nodes)
             there = (node or opens["nodes"],)
             if node is None:
-                yield Left(each.line, typed, "to which node it leads is not known")
+                yield Left(each.line, typed, "failsim cannot determine which node this session connects to")
             until = next((line for line in exits if line > each.line), text.count("\n") + 2)
         elif isinstance(each, Guess):
             yield replace(each, places=(there, *each.places)) if there and each.line < until else each

@@ -26,9 +26,6 @@ CONFIRMS = re.compile(r"\b(?:y(?:es)?\s*(?:/|or|,)\s*n(?:o)?|continue|proceed|su
 OTHER_PROVIDER = re.compile(r"(?!filesystem::)(?:[\w.]+\\)?\w{2,}:", re.IGNORECASE)
 """A path on a PowerShell drive that has no drive letter, such as `Cert:`, or one that names its provider."""
 
-WHETHER_THERE = "of which nobody knows here whether it is there"
-"""How what depends on a file ends."""
-
 
 class SyntaxProblem(ValueError):  # noqa: N818 - what is wrong with a text, not with the program
     """The text is no script: what is wrong, and at which character."""
@@ -68,7 +65,7 @@ class Surroundings(Struct, frozen=True):
         def reg(name: str) -> RegFile | None:
             content = self.held(name, disks, node)
             if isinstance(content, Written) and content.unknown:
-                raise CommandError(f"what {show(name)} holds {content.unknown}")
+                raise CommandError(f"the content of {show(name)} {content.unknown}")
             text = bytes_of(content)
             try:
                 return None if text is None else import_reg(text, code_page=self.code_page)
@@ -80,7 +77,7 @@ class Surroundings(Struct, frozen=True):
             try:
                 return None if text is None else read_hive(text)
             except HiveError as error:
-                raise CommandError(f"file {show(name)} is no hive that can be read: {error}") from None
+                raise CommandError(f"file {show(name)} is not a readable registry hive: {error}") from None
 
         return Files(reg, tree)
 
@@ -169,14 +166,14 @@ class Surroundings(Struct, frozen=True):
         if other:
             return f"{show(path)} was written on {other} and is not on {node}; copy it there first"
         if disks.known(path, node) is not None:
-            return f"{show(path)} was deleted before"
-        return f"there is no file {show(PureWindowsPath(path).name)} beside the procedure; put it there"
+            return f"{show(path)} was deleted by an earlier command"
+        return f"file {show(PureWindowsPath(path).name)} not found; copy it to the script's folder"
 
     def astray(self, machine: str) -> str:
         """Why a name leads to no node."""
         if self.names.machine(machine) is None:
-            return f"{show(machine)} is no node of this cluster, and no Network Name has it"
-        return f"{show(machine)} leads nowhere now: its Network Name is not online"
+            return f"{show(machine)} is not a node or a network name of this cluster"
+        return f"{show(machine)} is unreachable because its Network Name resource is not online"
 
     def data(self, name: str) -> bytes | None:
         """The bytes of a file that lies beside the script, by whatever path it is named."""

@@ -16,6 +16,7 @@ from failsim.scenario.command import RegistryRequest, SetValue
 from failsim.scenario.side_effects import only_reads
 from failsim.shells.accounting import UNACCOUNTED, settled
 from failsim.shells.machine import Answer, Ask, End, Enter, Machine, Note, PassOver, Say
+from failsim.shells.reasons import needs_edit
 from failsim.shells.rewriting import Rewritten
 from failsim.shells.starting import SHELLS, start
 from failsim.shells.surroundings import Surroundings
@@ -67,7 +68,15 @@ class Watched:
             self.idle = False
         if isinstance(asked, End) and not asked.accounted:
             self.held = asked
-            return Note(Entry(Status.UNRESOLVED, Location(self.reached), "the script", UNACCOUNTED, "report it"))
+            return Note(
+                Entry(
+                    Status.UNRESOLVED,
+                    Location(self.reached),
+                    "the script",
+                    UNACCOUNTED,
+                    "report the bug, and include the script",
+                )
+            )
         if isinstance(asked, End) and self.idle and self.left is not None and not asked.why:
             line, text = self.left
             return replace(asked, why=f"{CHANGED_NOTHING}: line {line} did not run: {text}")
@@ -81,8 +90,12 @@ class Watched:
             self.beside = (*beside, asked) if asked.job and asked not in beside else beside
             return asked
         self.beside, self.held = (), asked
-        why = f"whether it comes before or after {other.label} is not known, as nothing waits for that"
-        return PassOver(self.reached, asked.command.text, f"{why}; 'Wait-Job', '-Wait' or 'start /wait' would")
+        why = f"it may run before or after {other.label}, which runs in the background"
+        return PassOver(
+            self.reached,
+            asked.command.text,
+            needs_edit(why, "wait for that command with Wait-Job, -Wait or 'start /wait'"),
+        )
 
     def follow(self, before: Machine) -> None:
         """Begin where another one has ended."""

@@ -13,6 +13,7 @@ import re
 from collections.abc import Iterable
 
 from failsim.registry import KeyPath, KeyTree, as_typed
+from failsim.shells.reasons import needs_edit
 
 # --- the registry -------------------------------------------------------------------------------------------
 
@@ -77,12 +78,17 @@ def has_users_key(path: str) -> bool | None:
     return _OF_USERS.fullmatch(path.rstrip("\\")) is not None or None
 
 
-BITS_32 = "a 32-bit shell has SOFTWARE\\WOW6432Node for SOFTWARE, which is not followed; 'reg ... /reg:32' is"
+BITS_32 = needs_edit(
+    "32-bit shells, which redirect SOFTWARE to SOFTWARE\\WOW6432Node, are not supported",
+    "use a 64-bit shell and 'reg ... /reg:32'",
+)
 
 
 def not_listed(key: KeyPath, name: str = "") -> str:
     """What depends on a key, or on a value in it, ends in this."""
-    return f"depends on {f'{name} in ' if name else ''}{as_typed(key)}, which the scenario does not list"
+    return (
+        f"depends on {f'the value {name} in ' if name else ''}{as_typed(key)}, which is not listed in the cluster file"
+    )
 
 
 # --- files --------------------------------------------------------------------------------------------------
@@ -184,4 +190,4 @@ OTHERWISE = {
 
 def otherwise(name: str) -> str:
     """What depends on one of those, ends in this."""
-    return f"depends on what %{name.upper()}% is there, which is not known here"
+    return f"depends on the value of %{name.upper()}% on the server, which is unknown"

@@ -16,8 +16,8 @@ from failsim.shells.reasons import Reason, code_of, remedy_of
 from msgspec import Struct
 from msgspec.structs import replace
 
-NO_EVIDENCE = "failsim did not run it and cannot tell why"
-ONLY_ROUTINES = Reason("the file only defines routines, and nothing calls them", "add a line that calls the routine")
+NO_EVIDENCE = "failsim did not run this command and could not determine why"
+ONLY_ROUTINES = Reason("the file defines subroutines but never calls them", "add a line that calls the subroutine")
 GUESSED = "guessed"
 """The code of a reason that rests on an assumed answer or an assumed success."""
 
@@ -108,7 +108,9 @@ class Account:
                 self._execute(source, inventory.between(line - 1, line))
             elif "%" in source.lines[line - 1]:
                 for number in inventory.on_line.get(line, [])[counts[line] :]:
-                    self._skip(source, 1 << number, "a variable turns it into a comment")
+                    self._skip(
+                        source, 1 << number, "a variable expands to 'rem' or '::', which makes this line a comment"
+                    )
 
     def execute(self, source: Source, command: Plain | For) -> None:
         """A command was modelled, reported on the spot, or found harmless with its actual arguments."""
@@ -211,10 +213,10 @@ def _outcome(source: Source, found: Evidence, number: int) -> tuple[Status, str,
             return Status.NOT_REACHED, why, called_at
     label = inventory.label_above(inventory.points[number].line)
     if not label or point & inventory.reachable(1):
-        return Status.NOT_REACHED, "an earlier goto or exit leads past it", found.called_at
+        return Status.NOT_REACHED, "an earlier goto or exit skips it", found.called_at
     if not source.file and not inventory.reachable(1) & inventory.changes:
         return Status.UNRESOLVED, ONLY_ROUTINES, 0
-    return Status.NOT_REACHED, f"nothing calls or jumps to ':{label}'", found.called_at
+    return Status.NOT_REACHED, f"no call or goto uses the label ':{label}'", found.called_at
 
 
 def _points(source: Source, commands: Iterable[Plain | For]) -> int:

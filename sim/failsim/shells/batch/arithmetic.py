@@ -28,13 +28,13 @@ def evaluate(text: str, look: Callable[[str], str | None]) -> tuple[int, dict[st
     while at < len(text):
         found = _TOKEN.match(text, at)
         if found is None:
-            raise NumberError(f"{text[at:].strip()!r} is no part of an expression")
+            raise NumberError(f"invalid text {text[at:].strip()!r} in the expression")
         tokens.append((found.lastgroup or "", found[found.lastgroup or 0]))
         at = found.end()
     reader = _Reader(tokens, look)
     value = reader.several()
     if reader.tokens:
-        raise NumberError(f"{reader.tokens[0][1]!r} is one part too many")
+        raise NumberError(f"unexpected {reader.tokens[0][1]!r} in the expression")
     return value, reader.values
 
 
@@ -58,7 +58,7 @@ def _wrapped(number: int) -> int:
 def _divided(one: int, other: int) -> int:
     """Towards nought, as C divides."""
     if not other:
-        raise NumberError("a number is divided by 0")
+        raise NumberError("division by zero")
     found = abs(one) // abs(other)
     return found if (one < 0) == (other < 0) else -found
 
@@ -110,7 +110,7 @@ class _Reader:
     def deeper(self, read: Callable[[], int]) -> int:
         self.depth += 1
         if self.depth > _DEEPEST:
-            raise NumberError("an expression within more than 50 others")
+            raise NumberError("the expression is nested more than 50 levels deep")
         value = read()
         self.depth -= 1
         return value
@@ -128,19 +128,19 @@ class _Reader:
         if sign == "(":
             value = self.deeper(self.several)
             if not self.next_is(")"):
-                raise NumberError("a parenthesis is never closed")
+                raise NumberError("missing ')' in the expression")
             return value
         if sign:
             value = self.deeper(self.one)
             return _wrapped({"-": -value, "+": value, "~": ~value, "!": int(not value)}[sign])
         if not self.tokens or self.tokens[0][0] == "sign":
-            raise NumberError("a number is missing")
+            raise NumberError("missing operand in the expression")
         kind, text = self.tokens.pop(0)
         if kind == "name":
             return self.value(text)
         value_of = whole(text)
         if value_of is None:
-            raise NumberError(f"{text!r} is no number")
+            raise NumberError(f"invalid number {text!r}")
         return _wrapped(value_of)
 
     def value(self, name: str) -> int:

@@ -28,8 +28,8 @@ from failsim.shells.batch.state import (
 )
 from failsim.shells.disks import Written
 from failsim.shells.machine import Ask, Note
-from failsim.shells.reasons import MISSING_FILE, Reason, prefixed, stopped
-from failsim.shells.surroundings import CONFIRMS, WHETHER_THERE
+from failsim.shells.reasons import Reason, may_not_exist, prefixed, stopped
+from failsim.shells.surroundings import CONFIRMS
 from msgspec.structs import replace
 
 Inner = Callable[[Shell, str, int], "Ask | None"]
@@ -48,7 +48,7 @@ def run(shell: Shell, text: str, node: Plain) -> Ask | None:
 
 def _run(shell: Shell, text: str, node: Plain) -> Ask | None:
     if (reason := doubt.why(shell, text)) and doubt.alters(shell, text):
-        return shell.pass_over(node.line, marks.shown(text), prefixed("what it does", reason))
+        return shell.pass_over(node.line, marks.shown(text), prefixed("its effect", reason))
     found = INNER_NAME.match(text)
     if found is not None:
         name, rest = found[1].lower(), text[found.end() :]
@@ -129,12 +129,12 @@ def _ask(shell: Shell, text: str, line: int) -> Ask | None:
         return None
     if (answer := shell.surroundings.inputs.environment.get(name.lower())) is not None:
         shell.set(name, answer)
-        return Note(Entry(Status.ASSUMED, shell.location(line), f"set /p {text}", f"the answer is {answer!r}"))
+        return Note(Entry(Status.ASSUMED, shell.location(line), f"set /p {text}", f"the user answers {answer!r}"))
     if CONFIRMS.search(prompt):
         shell.set(name, "Y")
-        shell.guess, shell.guess_kept = f"the answer on line {line} is 'Y'", True
+        shell.guess, shell.guess_kept = f"the user answers 'Y' on line {line}", True
         return None
-    why = Reason("it asks for what only whoever runs it knows; taken as empty", supply(name))
+    why = Reason(f"it prompts the user for %{name}%, and the answer is unknown", supply(name))
     return shell.pass_over(line, f"set /p {text}", why)
 
 
@@ -146,7 +146,7 @@ def _list_variables(shell: Shell, prefix: str, line: int) -> Ask | None:
     }
     values = {shown: shell.look(name) for name, shown in names.items() if name.startswith(prefix.lower())}
     found = [f"{name}={value}" for name, value in values.items() if value]
-    more = shell.unknown(f"depends on the variables that begin with {prefix!r}, of which a server may have more")
+    more = shell.unknown(f"depends on the server's environment variables that start with {prefix!r}, which are unknown")
     shell.status = 0
     if not found:
         shell.unsure(more)
@@ -192,13 +192,13 @@ def _goto(shell: Shell, rest: str, line: int) -> Ask | None:
     at = _found(text.lines, label, text.at)
     if at is None:
         shell.executed()
-        return shell.end(1, f"line {text.at}: there is no label ':{label}'; cmd ends the file there")
+        return shell.end(1, f"the script stops at line {text.at}: label ':{label}' not found")
     shell.unwind(why, to=at)
     # What belongs to this call goes on with it.
     shell.stack.append(replace(text, at=at + 1))
     stands = tuple(shell.stack), shell.variables, shell.locals, shell.status, shell.texts, shell.disks.files
     if shell.jumps.get(at) == stands:
-        return shell.cut_off(1, f"it does not come to an end: line {at + 1} is repeated and changes nothing")
+        return shell.cut_off(1, f"the script appears to loop forever at line {at + 1}")
     shell.jumps = {**shell.jumps, at: stands}
     return None
 
@@ -218,7 +218,7 @@ def _call(shell: Shell, rest: str, line: int) -> Ask | None:
         if at is None:
             shell.status = 1
             if shell.current is not None:
-                why = Reason(f"there is no label ':{label}'", "correct the name of the label")
+                why = Reason(f"label ':{label}' not found", "correct the label name")
                 shell.account.miss_points(script.source, script.source.points(shell.current), why)
             return shell.say(f"The system cannot find the batch label specified - {label}", line, f"call {rest}")
         called = replace(script, at=at + 1, arguments=tuple(words), locals=len(shell.locals), given=given)
@@ -237,11 +237,11 @@ def _exit(shell: Shell, rest: str, line: int) -> Ask | None:
     only_this = "/b" in rest.lower()
     number = arithmetic.whole(rest.lower().replace("/b", ""))
     shell.status = shell.status if number is None else number
-    why = f"line {line} ends the script with status {shell.status}"
+    why = f"line {line} ends the script with exit code {shell.status}"
     left = doubt.next_change(shell, stopped(why), in_section=True) if shell.status else None
     ended = next((task for task in reversed(shell.stack) if isinstance(task, Text) and (only_this or task.shell)), None)
     if ended is not None and ended is not shell.stack[0]:
-        why = f"line {line} returns with status {shell.status}"
+        why = f"line {line} returns with exit code {shell.status}"
     why = why if number in _SUCCESS else stopped(why)
     if number not in _SUCCESS and ended is not None and ended is shell.stack[0]:
         shell.fail(why)
@@ -325,9 +325,7 @@ def _exists(shell: Shell, path: str) -> bool | str:
         return True
     found = shell.surroundings.has(path, shell.disks, shell.node)
     if found is None:
-        return shell.unknown(
-            Reason(f"depends on {path}, {WHETHER_THERE}", "put the file beside the script", MISSING_FILE)
-        )
+        return shell.unknown(may_not_exist(path))
     return found
 
 
@@ -418,7 +416,7 @@ def _moment(name: str) -> Inner:
 def _version(shell: Shell, rest: str, line: int) -> Ask | None:
     """`ver`, of which nobody reads on the screen."""
     shell.status = 0
-    version = shell.unknown("depends on the version of Windows, which is not known here")
+    version = shell.unknown("depends on the Windows version, which is unknown")
     return None if shell.out == CONSOLE else shell.say(f"\nMicrosoft Windows [Version {version}]", line, f"ver{rest}")
 
 
@@ -434,7 +432,7 @@ def _directory(shell: Shell, rest: str, line: int) -> Ask | None:
     if shell.out == CONSOLE or there is False:
         return None
     bare = files and "/b" in rest.lower() and "/s" not in rest.lower()
-    more = "" if bare else shell.unknown(f"depends on what is in {path}, which is not known here")
+    more = "" if bare else shell.unknown(f"depends on the contents of {path}, which are unknown")
     return shell.say("\n".join([*files, more] if more else files), line, f"dir{rest}")
 
 

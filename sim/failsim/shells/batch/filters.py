@@ -33,7 +33,7 @@ def missing(shell: Shell, file: str) -> str:
     """What stands in a file that is not beside the script: nothing, where it cannot be anywhere else."""
     file = marks.plain(file)
     there = shell.surroundings.has(file, shell.disks, shell.node)
-    return "" if there is False else shell.unknown(f"depends on {file}, which is not beside the script")
+    return "" if there is False else shell.unknown(f"depends on the file {file}, which is not in the script's folder")
 
 
 def _find(shell: Shell, words: list[str]) -> tuple[int, str]:
@@ -120,7 +120,7 @@ def _who(shell: Shell, words: list[str]) -> tuple[int, str]:
     """Whoever runs the script is an administrator, and does so as one (assumed); the name is another one."""
     name = f"{shell.look('userdomain')}\\{shell.look('username')}".lower()
     switches, _ = _options(words)
-    more = shell.unknown("depends on who runs the script, which is not known here")
+    more = shell.unknown("depends on the account that runs the script, which is unknown")
     if not switches:
         return 0, name
     return 0, f"{_GROUPS}{more}" if switches in ("groups", "all") else more

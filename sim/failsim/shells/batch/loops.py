@@ -39,7 +39,7 @@ def begin(shell: Shell, loop: For, letters: Letters) -> Ask | None:
             else:
                 shell.each(loop, tuple(((loop.letter, item),) for item in items), letters)
         case _:
-            why = "which folders there are is not known"
+            why = f"'for /{loop.kind}' loops over folders on the server, which are unknown"
             shell.miss(why, loop.body)
             return shell.pass_over(loop.line, f"for /{loop.kind} ... in ({over})", why)
     return None
@@ -58,7 +58,7 @@ def files_of(shell: Shell, path: str) -> list[str]:
     files = {*shell.surroundings.files, *map(str.lower, shell.disks.below(path, shell.node))}
     known = sorted(name for name in files if fnmatch.fnmatchcase(name, pattern))
     if not known and shell.surroundings.has(path, shell.disks, shell.node) is None:
-        return [shell.unknown(f"depends on {path}: which files there are is not known here")]
+        return [shell.unknown(f"depends on the files that match {path}, which are unknown")]
     return known
 
 

@@ -15,6 +15,8 @@ from collections.abc import Callable, Sequence
 from msgspec import Struct
 from msgspec.structs import replace
 
+_MAY_BE_EMPTY = "if a variable can be empty, put both sides in quotes"
+
 
 class UnexpectedError(ValueError):
     """What ends a batch file: something stands where cmd.exe does not expect it."""
@@ -189,7 +191,7 @@ class _Reader:
             self.skip(" \t")
             if self.peek() in ("", "\n") or (self.peek() == ")" and inside):
                 if sign != "&":
-                    raise UnexpectedError(f"nothing follows {sign}")
+                    raise UnexpectedError(f"expected a command after '{sign}'")
                 break
             nodes.append(self.joined(inside, level + 1))
         return nodes[0] if len(nodes) == 1 else Joined(sign, tuple(nodes))
@@ -204,7 +206,7 @@ class _Reader:
     def command(self, inside: bool) -> Node:
         self.depth += 1
         if self.depth > DEEPEST:
-            raise UnexpectedError(f"commands within more than {DEEPEST} others")
+            raise UnexpectedError(f"commands are nested more than {DEEPEST} levels deep")
         node = self.one(inside)
         self.depth -= 1
         return node
@@ -238,7 +240,7 @@ class _Reader:
             self.skip(f"{BLANK}\n")
             if not self.peek():
                 if not self.more("\n"):
-                    raise UnexpectedError(f"the parenthesis of line {begun} is never closed")
+                    raise UnexpectedError(f"missing ')' for the '(' on line {begun}")
                 continue
             if self.peek() == ")":
                 self.at += 1
@@ -246,7 +248,7 @@ class _Reader:
             before = self.at
             commands.append(self.joined(True))
             if self.at == before:
-                raise UnexpectedError(f"{self.peek()} stands where a command would")
+                raise UnexpectedError(f"expected a command, found '{self.peek()}'")
         redirects = []
         self.skip(" \t")
         while found := _REDIRECTS.match(self.text, self.at):
@@ -255,7 +257,9 @@ class _Reader:
             self.skip(" \t")
         rest = self.text[self.at :].partition("\n")[0].strip(BLANK)
         if rest[:1] not in "&|)" and self.word() not in ("else", "rem"):
-            raise UnexpectedError(f"a parenthesis closes the block of line {begun} before '{rest}'; ^) would not")
+            raise UnexpectedError(
+                f"unexpected '{rest}' after the ')' that closes the block from line {begun}; write ^) for a literal ')'"
+            )
         return Block(tuple(commands), tuple(redirects))
 
     def plain(self, inside: bool) -> Node:
@@ -299,7 +303,7 @@ class _Reader:
         self.skip(" \t")
         target = self.operand("&|<>" + (")" if inside else ""))
         if not target:
-            raise UnexpectedError(f"{'>' if into else '<'} names no file")
+            raise UnexpectedError(f"expected a file name after '{'>' if into else '<'}'")
         return Redirect(number, target.strip('"'), adds=adds)
 
     def operand(self, ends: str = "") -> str:
@@ -340,7 +344,7 @@ class _Reader:
             test = self.comparison(negated, folded)
         self.skip(" \t")
         if self.peek() in ("", "\n"):
-            raise UnexpectedError("nothing follows the condition of 'if'")
+            raise UnexpectedError("expected a command after the 'if' condition")
         if self.peek() != "(":
             return If(test, self.joined(inside), None, line)
         then = self.block(inside)
@@ -360,13 +364,13 @@ class _Reader:
             what = self.word()
             if not left or what not in COMPARISONS:
                 raise UnexpectedError(
-                    f"'if' compares nothing with {self.operand() or 'nothing'}: a variable may be empty"
+                    f"incomplete 'if' comparison before {self.operand() or 'the end of the line'}; {_MAY_BE_EMPTY}"
                 )
             self.at += 3
         self.skip()
         right = self.operand()
         if not left or not right:
-            raise UnexpectedError("'if' compares with nothing: a variable may be empty")
+            raise UnexpectedError(f"one side of the 'if' comparison is missing; {_MAY_BE_EMPTY}")
         return Test(what, left, right, negated, folded)
 
     def loop(self, inside: bool) -> Node:
@@ -383,24 +387,24 @@ class _Reader:
                 self.skip()
         letter = self.text[self.at + 1 : self.at + 2]
         if self.peek() != "%" or not letter.strip():
-            raise UnexpectedError("'for' has no variable; %%a in a batch file, %a at a prompt")
+            raise UnexpectedError("missing loop variable after 'for'; write %%a in a batch file, or %a at a prompt")
         self.at += 2
         self.skip()
         if self.word() != "in":
-            raise UnexpectedError("'for' needs 'in (...)'")
+            raise UnexpectedError("expected 'in (...)' after the 'for' variable")
         self.at += 2
         self.skip()
         if self.peek() != "(":
-            raise UnexpectedError("'for ... in' needs a parenthesis")
+            raise UnexpectedError("expected '(' after 'for ... in'")
         self.at += 1
         over = self.listed(line)
         self.skip()
         if self.word() != "do":
-            raise UnexpectedError("'for ... in (...)' needs 'do'")
+            raise UnexpectedError("expected 'do' after 'for ... in (...)'")
         self.at += 2
         self.skip(" \t")
         if self.peek() in ("", "\n"):
-            raise UnexpectedError("nothing follows 'do'")
+            raise UnexpectedError("expected a command after 'do'")
         loop = For(kind, options, letter, over, NOTHING, line)
         return replace(loop, order=self.order(line) if loop.command else 0, body=self.joined(inside))
 
@@ -410,7 +414,7 @@ class _Reader:
         while True:
             char = self.peek()
             if not char and not self.more("\n"):
-                raise UnexpectedError(f"the list of 'for' in line {line} is never closed")
+                raise UnexpectedError(f"missing ')' after the 'for' list on line {line}")
             if char == '"':
                 quoted = not quoted
             elif char == "\n":

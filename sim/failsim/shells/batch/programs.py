@@ -45,7 +45,7 @@ from failsim.shells.batch.filters import FILTERS
 from failsim.shells.batch.state import CONSOLE, Shell, Told
 from failsim.shells.copying import TOOLS, carried
 from failsim.shells.machine import Ask, Look, Pause
-from failsim.shells.reasons import Reason
+from failsim.shells.reasons import Reason, needs_edit
 from failsim.shells.restarts import BOOT
 from failsim.shells.windows import BITS_32, has_users_key
 from msgspec.structs import replace
@@ -63,9 +63,11 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
     tool = tool_of(words[0]).removesuffix(".com")
     path = marks.plain(shell.look("path") or "")
     if tool in PROGRAMS and "\\" not in words[0].text and "system32" not in path.lower():
-        return shell.pass_over(line, text, f"it is not found, as PATH is '{path}'; give that variable another name", 1)
+        why = needs_edit(f"{tool} is not found because the script sets PATH to '{path}'", "rename that variable")
+        return shell.pass_over(line, text, why, 1)
     if tool == "sc" and words[-1].text.lower() == "cluster service":
-        return shell.pass_over(line, text, "sc knows that service as clussvc, not by the name that is shown", 1060)
+        why = needs_edit("sc does not accept the display name 'Cluster Service'", "use the service name, clussvc")
+        return shell.pass_over(line, text, why, 1060)
     if tool in ("cmd", "powershell") and "\\syswow64\\" in words[0].text.lower():
         return shell.pass_over(line, text, BITS_32)
     if tool in PROGRAMS:
@@ -73,7 +75,9 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
     if tool in STARTERS:
         return STARTERS[tool](shell, text, words[1:], line)
     if tool == "find" and '"' not in text:
-        return shell.pass_over(line, text, 'find refuses a text without quotes; find "TEXT" would be right', 2)
+        return shell.pass_over(
+            line, text, needs_edit("find requires quotes around the search text", 'write find "TEXT"'), 2
+        )
     if tool in FILTERS:
         shell.status, output = FILTERS[tool](shell, [word.text for word in split(marked)[1:]])
         return shell.say(output, line, text) if output else None
@@ -85,7 +89,7 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
     _look(shell, tool)
     if _is_allowed(shell, marked):
         return None
-    return shell.pass_over(line, text, _unsupported(text, f"what '{tool}' changes is not known here"))
+    return shell.pass_over(line, text, _unsupported(text, f"the program '{tool}' is not supported"))
 
 
 def carry(shell: Shell, tool: str, words: list[str]) -> None:
@@ -111,7 +115,7 @@ def _look(shell: Shell, tool: str, *, asks: bool = False) -> None:
     `asks`: its exit status says what it has found.
     """
     shell.assume(0, f"{tool} succeeds")
-    mark = shell.unknown(f"depends on what {tool} finds, which is not known here")
+    mark = shell.unknown(f"depends on the result of '{tool}', which is unknown")
     if shell.out != CONSOLE:
         shell.write(mark, shell.out)
     if asks or tool in ASKING:
@@ -238,7 +242,7 @@ def _cmd(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
     at = next((at for at, word in enumerate(words) if word.text.lower()[:2] in ("/c", "/k", "/r")), None)
     if at is None:
         if shell.read:
-            return shell.pass_over(line, text, "the commands that it reads are not followed")
+            return shell.pass_over(line, text, "commands that a shell reads from standard input are not analyzed")
         return None
     rest = text[words[at].offset + 2 :]
     shell.start(_within(rest), line)
@@ -337,9 +341,9 @@ def _choice(shell: Shell, text: str, _: list[Word], __: int) -> Ask | None:
     keys = listed[1].upper() if listed else "YN"
     if len(keys) == 1 or ("Y" in keys and set(keys) <= set("YNCQ")):
         at = max(keys.find("Y"), 0)
-        shell.assume(at + 1, f"the answer to 'choice' is {keys[at]!r}")
+        shell.assume(at + 1, f"the user answers {keys[at]!r} to 'choice'")
     else:
-        shell.unsure(shell.unknown("depends on which key is pressed at 'choice', which is not known"))
+        shell.unsure(shell.unknown("depends on the user's answer to 'choice', which is unknown"))
     return None
 
 
@@ -350,10 +354,10 @@ def _shutdown(shell: Shell, text: str, words: list[Word], line: int) -> Ask | No
     """
     options = [word.text.lower().replace("-", "/", 1) for word in words]
     if "/a" in options:
-        return shell.pass_over(line, text, "a shutdown that is called off is not modelled")
+        return shell.pass_over(line, text, "canceling a shutdown with /a is not supported")
     node = _node(shell, next((word.text[2:] for word in words if word.text.startswith("\\\\")), shell.node))
     if node is None:
-        return shell.pass_over(line, text, "that is no node of this cluster")
+        return shell.pass_over(line, text, "the computer named by /m is not a node of this cluster")
     if not {"/r", "/g", "/s", "/p"} & set(options):
         return None
     restarts = not {"/r", "/g"}.isdisjoint(options)
@@ -363,14 +367,14 @@ def _shutdown(shell: Shell, text: str, words: list[Word], line: int) -> Ask | No
     timeout = re.search(r"\s[-/]t(?:[:\s]+|(?=\d)|\Z)(\S*)", text, re.IGNORECASE)
     seconds = timeout[1].strip('"') if timeout else "0" if "/p" in options else "30"
     if not seconds.isdecimal():
-        return shell.pass_over(line, text, "/t needs a number of seconds", 1)
+        return shell.pass_over(line, text, "shutdown /t must be followed by a number of seconds", 1)
     return shell.enter(replace(stop, shutdown=Shutdown(restarts, int(seconds) * SECOND)), line)
 
 
 def _shut_down_here(shell: Shell, stop: Command, line: int, *, restarts: bool) -> Ask:
     """The script ends with the node that it runs on."""
     node, here = shell.node, shell.location(line)
-    why = f"{node}, where the script runs, shuts down before: nothing from here on is run"
+    why = f"the script shuts down its own node, {node}, so the remaining commands do not run"
     left = doubt.next_change(shell, why)
     shell.executed()
     shell.end(0, why)
@@ -391,7 +395,7 @@ def _taskkill(shell: Shell, text: str, words: list[Word], line: int) -> Ask | No
         if found is not None:
             resource = shell.surroundings.names.services[found]
             return shell.enter(Command(text, Tool.CLUSTER, OnResource(ResourceVerb.FAIL, resource)), line)
-    return shell.pass_over(line, text, _unsupported(text, "whose process that is, is not known here"))
+    return shell.pass_over(line, text, _unsupported(text, "failsim cannot match this process to a cluster resource"))
 
 
 def _wmic(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
@@ -408,20 +412,20 @@ def _wmic(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     if _is_allowed(shell, text):
         _look(shell, "wmic")
         return None
-    return shell.pass_over(line, text, _unsupported(text, "what it calls is not modelled"))
+    return shell.pass_over(line, text, _unsupported(text, "this wmic operation is not supported"))
 
 
 def _schtasks(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     """To switch a task on or off changes nothing by itself."""
     if not _is_allowed(shell, text):
-        return shell.pass_over(line, text, _unsupported(text, "what a scheduled task does is not followed"))
+        return shell.pass_over(line, text, _unsupported(text, "scheduled tasks are not analyzed"))
     _look(shell, "schtasks", asks=re.search(r"/query\b.*/tn\b", text, re.IGNORECASE) is not None)
     return None
 
 
 def _netsh(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     if not _is_allowed(shell, text):
-        return shell.pass_over(line, text, _unsupported(text, "what it does to the network is not modelled"))
+        return shell.pass_over(line, text, _unsupported(text, "network changes made with netsh are not simulated"))
     _look(shell, "netsh")
     return None
 
@@ -433,7 +437,8 @@ def _iisreset(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     """It restarts the services of IIS, which matters if one of them is a resource."""
     service = next((name for name in _IIS if find(name, shell.surroundings.names.services) is not None), None)
     if service is not None and not _is_allowed(shell, text):
-        return shell.pass_over(line, text, f"{service} is a resource here; 'cluster resource' stops and starts it")
+        why = f"iisreset is not supported when {service} is a cluster resource"
+        return shell.pass_over(line, text, needs_edit(why, "stop and start it with 'cluster resource'"))
     _look(shell, "iisreset")
     shell.executed()
     return None
@@ -441,7 +446,9 @@ def _iisreset(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
 
 def _sqlcmd(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
     if not _is_allowed(shell, text):
-        return shell.pass_over(line, text, _unsupported(text, "what a statement does to the server is not modelled"))
+        return shell.pass_over(
+            line, text, _unsupported(text, "SQL statements that can change the server are not simulated")
+        )
     _look(shell, "sqlcmd")
     return None
 
@@ -472,7 +479,7 @@ def _powershell(shell: Shell, text: str, words: list[Word], line: int) -> Ask | 
         elif option.startswith(_TAKES):
             at += 1
     if not file and (code or "").strip() in ("", "-"):
-        return shell.pass_over(line, text, "the commands that it reads are not followed")
+        return shell.pass_over(line, text, "commands that a shell reads from standard input are not analyzed")
     try:
         shell.run_inside(import_module("failsim.shells.powershell.script"), code or "", line, file, arguments)
     except ValueError as problem:

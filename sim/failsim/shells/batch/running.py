@@ -37,7 +37,7 @@ from failsim.shells.batch.state import (
     words_of,
 )
 from failsim.shells.machine import NOT_THERE, Answer, Ask, End, Enter, Look, Note, PassOver, Say, nested
-from failsim.shells.reasons import Reason
+from failsim.shells.reasons import SUPPLY_FILE, Reason
 from msgspec.structs import replace
 
 MOST_STEPS = 100_000
@@ -50,7 +50,7 @@ MOST_ASKS = 5_000
 _NO_FILE = re.compile(r"[*?]|\d:\d\d:|\d/\d\d?/\d|\A/dev/null")
 """A wildcard, %time% or %date% in the name of a file."""
 
-_NO_ARGUMENTS = Reason("the script was given no arguments; taken as empty", "pass the script's arguments after '--'")
+_NO_ARGUMENTS = Reason("the script uses its arguments, but none were given", "pass the script's arguments after '--'")
 
 
 class Batch(Shell):
@@ -90,7 +90,7 @@ class Batch(Shell):
             return asked
         name = next((word for word in words_of(text) if word.lower() != "call"), "")
         if is_declared(name, self.surroundings.inputs.harmless):
-            return Note(Entry(Status.ASSUMED, location, text, "it is declared harmless"))
+            return Note(Entry(Status.ASSUMED, location, text, "declared harmless"))
         return asked
 
     def _next(self, answer: Answer | None) -> Ask:
@@ -111,7 +111,7 @@ class Batch(Shell):
         self.asks += 1
         if self.asks > MOST_ASKS:
             self.asks = 0  # what is left to be said is asked as well
-            return self.cut_off(1, f"it does not come to an end: it has asked for {MOST_ASKS:,} things")
+            return self.cut_off(1, f"the script did not finish within {MOST_ASKS:,} commands and waits")
         try:
             for _ in range(MOST_STEPS):
                 if self.waiting:
@@ -128,16 +128,16 @@ class Batch(Shell):
                     return asked
         except parsing.UnexpectedError as problem:
             text, line = self.text, self.line
-            asked = self.end(255, f"line {line}: {problem}; cmd ends the file there")
+            asked = self.end(255, f"the script stops at a syntax error on line {line}: {problem}")
             if not isinstance(asked, End) or text is None:
                 return asked
             self.waiting = (asked,)
             return PassOver(line, text.lines[text.at - 1].strip(), asked.why, text.location(line))
         except expanding.LengthError:
-            return self.end(255, f"line {self.line} is longer than cmd takes ({expanding.LONGEST:,} characters)")
+            return self.end(255, f"line {self.line} exceeds cmd's limit of {expanding.LONGEST:,} characters")
         except (RecursionError, MemoryError, OverflowError):
-            return self.cut_off(255, f"line {self.line} makes something larger than any procedure needs")
-        return self.cut_off(1, f"it does not come to an end: line {self.line} is repeated and changes nothing")
+            return self.cut_off(255, f"line {self.line} exceeds failsim's limit on data size or nesting")
+        return self.cut_off(1, f"the script appears to loop forever at line {self.line}")
 
     # --- the stack
 
@@ -159,7 +159,7 @@ class Batch(Shell):
                 if by == "&" or (by == "&&") == (self.status == 0):
                     self._in_turn(by, commands, letters)
                 else:
-                    self.skip(f"the command before {by} {'fails' if self.status else 'succeeds'}", *commands)
+                    self.skip(f"the command before '{by}' {'fails' if self.status else 'succeeds'}", *commands)
             case Restore() | Apart():
                 self.put_back(task)
             case Piped(commands=commands, letters=letters, before=before):
@@ -340,12 +340,14 @@ class Batch(Shell):
             else:
                 where = f"file {target}"
                 if each.handle and (why := self._unopened(marked)):
-                    doubt.leave_out(self, self.unknown(f"depends on '{target}', which cmd cannot open: {why}"), node)
+                    doubt.leave_out(
+                        self, self.unknown(f"depends on the output file '{target}', which cmd cannot open: {why}"), node
+                    )
                     return False
             if each.handle == 0:
                 self.read = "" if where == NUL else self.content(target)
                 if self.read is None:
-                    self.miss(Reason(f"its input file {target} is not known", "put the file beside the script"), node)
+                    self.miss(Reason(f"input file {target} not found", SUPPLY_FILE), node)
                     return False
             elif each.handle == 2:
                 self.errors = where
@@ -358,8 +360,8 @@ class Batch(Shell):
     def _unopened(self, name: str) -> str:
         """Why output cannot go into a file, so that its command does not run; empty: it can."""
         if f"file {marks.plain(name)}".lower() in (self.out.lower(), self.errors.lower()):
-            return "it is open already; 2>&1 shares it"
-        return "no file is called so" if not name.strip('"') or _NO_FILE.search(marks.plain(name)) else ""
+            return "it is already open; use 2>&1 to send output and errors to one file"
+        return "the file name is invalid" if not name.strip('"') or _NO_FILE.search(marks.plain(name)) else ""
 
     def _pipe_on(self, inner: tuple[Node, ...], letters: Letters, before: Restore | None) -> None:
         """Run the first of what a pipe joins, with what the one before it has said."""

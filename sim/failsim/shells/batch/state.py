@@ -339,7 +339,11 @@ class Shell:
         """A guess may lead a script to its changes, but not past them."""
         if not self.guess:
             return why
-        return Reason(f"{why}, if {self.guess}", "check a copy of the script without that condition", GUESSED)
+        return Reason(
+            f"{why}, but only under the assumption that {self.guess}",
+            "check a copy of the script without that condition",
+            GUESSED,
+        )
 
     def executed(self) -> None:
         """The current command has had its effect."""
@@ -563,7 +567,7 @@ class Shell:
         script = None if at is None else self.stack[at]
         if at is None or not isinstance(script, Text) or not script.batch:
             return
-        why = f"{started} was started without 'call', and does not come back; 'call {started}' would"
+        why = f"{started} is started without 'call', so cmd never returns to this script; write 'call {started}'"
         left = next_change(self, why, here=True, in_section=script.routine)
         self._give_up(script, why, failed=True)
         self.stack[at] = replace(script, at=len(script.lines))
@@ -630,7 +634,7 @@ class Shell:
             except TextError as error:
                 text = unreadable(error)
         if text is None:
-            return None if held is None else self.unknown(f"depends on {name}, which is no text")
+            return None if held is None else self.unknown(f"depends on {name}, which is not a text file")
         return self.unknown(text.unknown) if text.unknown else text.text
 
     # --- what it asks for
@@ -676,7 +680,7 @@ def no_rounds(loop: For) -> str:
 
 def supply(variable: str) -> str:
     """The remedy for a variable whose value is not known."""
-    return f"pass its value with --env {variable.upper()}=VALUE"
+    return f"set it with --env {variable.upper()}=VALUE"
 
 
 _WORD = re.compile(rf'(?:"[^"]*"?|[^{re.escape(BLANK)}"])+')

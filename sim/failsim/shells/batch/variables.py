@@ -15,8 +15,8 @@ KNOWN = {**ENVIRONMENT, "cd": FOLDER, "cmdcmdline": "cmd.exe", "cmdextversion": 
 """The variables that are the same on every server, in small letters."""
 
 _MOMENTS = {
-    "date": ("Thu 01/01/2026", "depends on the date, which is not known here"),
-    "time": ("22:00:00.00", "depends on what time it is, which is not known here"),
+    "date": ("Thu 01/01/2026", "depends on the current date, which is unknown"),
+    "time": ("22:00:00.00", "depends on the current time, which is unknown"),
     "random": ("4711", "depends on a random number"),
 }
 ASSUMED = {**{name: (value, otherwise(name)) for name, value in OTHERWISE.items()}, **_MOMENTS}

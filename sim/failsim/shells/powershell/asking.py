@@ -20,7 +20,7 @@ from failsim.shells.powershell.values import (
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 
 ALREADY_THERE = "ERROR_ALREADY_EXISTS"
-NO_TARGET = Reason("it found nothing to change", DESCRIBE_INPUT)
+NO_TARGET = Reason("the command found nothing to change", DESCRIBE_INPUT)
 
 # --- asking -------------------------------------------------------------------------------------------------
 
@@ -83,7 +83,7 @@ def complain_of_answer(shell: Shell, stage: Stage, hands_on: Any = None) -> None
 
 def miss_target(shell: Shell, stage: Stage, error: str = "") -> None:
     """One target of a command does not exist. The command is unresolved, whatever becomes of its other targets."""
-    why = Reason(f"it fails: {error}", DESCRIBE_INPUT) if error else NO_TARGET
+    why = Reason(f"the command fails: {error}", DESCRIBE_INPUT) if error else NO_TARGET
     shell.evidence[stage.call.source].miss(stage.call.point, why)
 
 

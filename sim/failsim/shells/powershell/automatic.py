@@ -34,14 +34,14 @@ def _version(shell: Any, of_windows: str) -> Any:
     if not _is_core(shell):
         return values.version(of_windows)
     releases = tuple(values.version(f"7.{minor}.0") for minor in range(7))
-    return Unknown("depends on the release of PowerShell 7, which is not known here", among=releases)
+    return Unknown("depends on the exact PowerShell 7 version, which is unknown", among=releases)
 
 
 def _versions(shell: Any) -> Table:
     runtime = None if _is_core(shell) else values.version("4.0.30319.42000")
     known = ("PSVersion", _version(shell, "5.1.17763.1")), ("CLRVersion", runtime)
     hidden = (
-        (name, Unknown(f"depends on the {name} of PowerShell, which is not known here"))
+        (name, Unknown(f"depends on $PSVersionTable.{name}, which is unknown"))
         for name in ("PSCompatibleVersions", "BuildVersion", "WSManStackVersion", "SerializationVersion")
     )
     return Table((*known, ("PSEdition", "Core" if _is_core(shell) else "Desktop"), *hidden))
@@ -57,7 +57,7 @@ def _host(shell: Any) -> Thing:
 
 
 def _located(path: str) -> Assumed:
-    return Assumed(path, "depends on where the script is stored, which is not known here")
+    return Assumed(path, "depends on the script's path on the server, which is unknown")
 
 
 def invocation(shell: Any, scope: Any = None) -> Thing:
@@ -81,7 +81,7 @@ def invocation(shell: Any, scope: Any = None) -> Thing:
 
 
 def _not_known(name: str) -> Callable[[Any], Any]:
-    return lambda _: Unknown(f"depends on ${name}, which is not known here")
+    return lambda _: Unknown(f"depends on the value of ${name}, which is unknown")
 
 
 READ_ONLY = ("true", "false", "?", "home", "pid", "host", "error", "pshome", "psversiontable", "executioncontext")
@@ -105,7 +105,7 @@ AUTOMATIC: dict[str, Callable[[Any], Any]] = {
     "pscommandpath": lambda _: _located(f"{FOLDER}\\change.ps1"),
     "pwd": lambda shell: shell.process.location[-1],
     "home": lambda _: Assumed("C:\\Users\\Administrator", otherwise("userprofile")),
-    "pid": lambda _: Assumed("4242", "depends on the process ID, which is not known here"),
+    "pid": lambda _: Assumed("4242", "depends on the process ID, which is unknown"),
     "psversiontable": _versions,
     "psedition": lambda shell: _versions(shell).get("PSEdition"),
     **dict.fromkeys(("iswindows", "iscoreclr"), lambda shell: _is_core(shell) or None),

@@ -64,7 +64,9 @@ def bind(shell: Shell, call: Invocation, wanted: Cmdlet) -> dict[str, Any]:
     if wanted.confirms and "WhatIf" not in given and truth(shell.variable("whatifpreference")):
         given["WhatIf"] = True
     if bound.unmodelled:
-        given["*"] = Unknown(f"depends on -{bound.unmodelled[0]} of {wanted.name}, which is not followed")
+        given["*"] = Unknown(
+            f"depends on the -{bound.unmodelled[0]} parameter of {wanted.name}, which is not supported"
+        )
     return given
 
 

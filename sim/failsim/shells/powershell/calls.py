@@ -65,7 +65,7 @@ def _called(of: Any, name: str, given: list[Any]) -> Any:
     if low == "compareto" and len(given) == 1:
         return operators.order(of, given[0], cased=True)
     if low == "gethashcode":
-        return Unknown("depends on a hash code, which is not modelled")
+        return Unknown("depends on method .GetHashCode(), which is not supported")
     if low in ("item", "get_item", "chars") and len(given) == 1 and isinstance(of, Table | list | str):
         return members.at(of, given[0])
     if isinstance(of, Table):
@@ -84,17 +84,21 @@ def _called(of: Any, name: str, given: list[Any]) -> Any:
     if low == "tostring":
         if given and isinstance(of, int | float) and not isinstance(of, bool):
             return number(of, text_of(given[0]))
-        return Unknown(f"depends on how a {values.type_name(of)} is formatted") if given else text_of(of)
+        return (
+            Unknown(f"depends on a format string for [{values.type_name(of)}], which is not supported")
+            if given
+            else text_of(of)
+        )
     if isinstance(of, list):
         return _call_each(of, name, given)
     if low in harmless_methods.ON_ANY_OBJECT and not isinstance(of, Thing | Table):
-        return Unknown(f"depends on {name}() of a {values.type_name(of)}, which is not modelled")
+        return Unknown(f"depends on method .{name}() of [{values.type_name(of)}], which is not supported")
     raise _no_method(of, name)
 
 
 def applied(method: Callable[..., Any], name: str, given: list[Any], *of: Any) -> Any:
     """The result of a library method. Arguments that it does not take are not guessed at. Raises Trouble."""
-    unsupported = Trouble("NotFollowed", f"{name}() is not supported with these arguments")
+    unsupported = Trouble("NotFollowed", f"method .{name}() is not supported with these arguments")
     if any(isinstance(each, Block) for each in given) and name.lower() not in MUTATING:
         raise unsupported
     try:
@@ -222,7 +226,11 @@ def _index_of(text: str, part: Any, *more: Any) -> int:
 
 def _text(text: str, *form: Any) -> Any:
     if form and isinstance(text, Member):
-        return str(text.number) if text_of(form[0]).lower() == "d" else Unknown("depends on how an enum is formatted")
+        return (
+            str(text.number)
+            if text_of(form[0]).lower() == "d"
+            else Unknown("depends on a format string for an enum, which is not supported")
+        )
     return str(text)
 
 
@@ -399,7 +407,7 @@ def _names_of(key: Thing) -> Any:
 def _is_in_role(who: Thing, role: Any) -> Any:
     """Whoever runs the script is an administrator (assumed)."""
     administrators = re.search("admin|544", text_of(role), re.IGNORECASE) is not None
-    return administrators or Unknown(f"depends on whether {text_of(who)} belongs to {text_of(role)}")
+    return administrators or Unknown(f"depends on whether the user is a member of {text_of(role)}, which is unknown")
 
 
 _THING: dict[str, Callable[..., Any]] = {

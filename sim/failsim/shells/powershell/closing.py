@@ -18,10 +18,10 @@ from failsim.shells.reasons import Reason
 
 Finding = tuple[Status, str]
 
-_NO_EVIDENCE = "failsim did not run it and has no reason why PowerShell would not"
+_NO_EVIDENCE = "failsim did not run this command, but PowerShell might"
 _NEVER_RUN = "the script block that contains it was never run"
 _ONLY_FUNCTIONS = Reason(
-    "the file only defines functions, and nothing calls them", "name a call with --call 'FUNCTION -Parameter VALUE'"
+    "the file defines functions but never calls them", "call one with --call 'FUNCTION -Parameter VALUE'"
 )
 _MOST_CALLERS = 30
 _PER_CALL = ("_", "psitem", "args", "input", "matches")
@@ -112,9 +112,9 @@ class _Closing:
             never = outer is None or outer[1] == _NO_EVIDENCE
             return (Status.UNRESOLVED, _NEVER_RUN) if never else outer
         if point.name in seen:
-            return Status.NOT_REACHED, f"only {point.name} itself calls it"
+            return Status.NOT_REACHED, f"the function {point.name} is called only by itself"
         if len(seen) > _MOST_CALLERS:
-            return Status.UNRESOLVED, f"its chain of callers has more than {_MOST_CALLERS} functions"
+            return Status.UNRESOLVED, f"call chains of more than {_MOST_CALLERS} functions are not analyzed"
         uses = [(each, use) for each in self.all for use in numbers(each.source.inventory.uses.get(point.name, 0))]
         if not uses:
             return self._unused(evidence, point.name)
@@ -126,7 +126,7 @@ class _Closing:
         found = self._status(evidence, use, seen)
         if found is None and evidence.executed >> use & 1:
             where = evidence.source.location(evidence.source.inventory.points[use].node[1])
-            return Status.UNRESOLVED, f"{where} uses the function or script block that contains it, but did not run it"
+            return Status.UNRESOLVED, f"it is in a function or script block that {where} refers to but did not run"
         return found
 
     def _unused(self, evidence: Evidence, name: str) -> Finding | None:
@@ -138,7 +138,7 @@ class _Closing:
         idle = not any(each.covered & changing for each, changing in zip(self.all, self.changing, strict=True))
         if idle and evidence is self.all[0] and not surroundings.inputs.call:
             return Status.UNRESOLVED, _ONLY_FUNCTIONS
-        return Status.NOT_REACHED, f"nothing calls the function {evidence.source.functions.get(name, name)}"
+        return Status.NOT_REACHED, f"the function {evidence.source.functions.get(name, name)} is never called"
 
 
 def _idle_block(evidence: Evidence, number: int) -> int | None:

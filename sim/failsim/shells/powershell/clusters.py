@@ -58,7 +58,7 @@ from failsim.shells.powershell.values import (
     each,
     text_of,
 )
-from failsim.shells.reasons import Reason, prefixed
+from failsim.shells.reasons import Reason, needs_edit, prefixed
 from msgspec.structs import replace
 
 SPACE = "Microsoft.FailoverClusters.PowerShell"
@@ -117,7 +117,7 @@ def _property(kind: str, name: str, value: Any) -> Any:
     if name == "State":
         return enumerations.member(f"{SPACE}.{kind}State", value) or value
     if (kind, name) == ("ClusterResource", "Id") or (kind, name, value) == ("Cluster", "Name", PLACEHOLDER):
-        return Assumed(value, f"depends on the {name} of a {kind}, which is not known here")
+        return Assumed(value, f"depends on the {name} property of a {kind} object, which is unknown")
     return handed(value)
 
 
@@ -138,14 +138,14 @@ def _kind(value: Any) -> str:
 
 
 def _unclear(what: str) -> Unclear:
-    return Unclear(Unknown(f"depends on {what}, which is not modelled"))
+    return Unclear(Unknown(f"depends on {what}, which is not supported"))
 
 
 def take(shell: Shell, stage: Stage, item: Any) -> None:
     """Run the cmdlet for a piped object, for each `-InputObject`, or by itself. Raises Trouble and Unclear."""
     for name, value in stage.given.items():
         if name not in _MAY_BE_NULL and value in (None, "", []):
-            raise _unclear(f"an empty -{name} of {stage.does}")
+            raise _unclear(f"an empty -{name} argument to {stage.does}")
     given = dict(stage.given)
     if isinstance(given.get("InputObject"), str) and stage.does.endswith("-ClusterParameter"):
         items = [item]  # a resource by its name, as a plain line may give it
@@ -170,7 +170,7 @@ def _with_input(name: str, given: dict[str, Any], item: Any) -> tuple[dict[str, 
         return {**given, "ResourceName": text_of(item.get("Resource")), "CheckpointName": item.get("Name")}, None
     parameter = _PIPED.get((name, kind)) or _PIPED.get((noun, kind))
     if parameter is None or parameter in given:
-        raise _unclear(f"what {name} does with {'a ' + kind if kind else show(text_of(item))} as its input")
+        raise _unclear(f"piping {f'a {kind} object' if kind else show(text_of(item))} to {name}")
     return {**given, parameter: text_of(item)}, None
 
 
@@ -207,7 +207,7 @@ def _look(shell: Shell, stage: Stage, given: dict[str, Any], only: Filter) -> No
         case _:
             asked = [_query(shell, stage, given)]
     if has_wildcards(text_of(given.get("Cluster"))):
-        raise _unclear("a wildcard in the name of a cluster")
+        raise _unclear("a wildcard in a cluster name")
     patterns = None if wanted is None else [text_of(name) for name in each(wanted)]
     for request in reversed(asked):
         shell.frames.append(Then("looked", [stage, patterns, only], Look(_command("", request, given), shell.node)))
@@ -227,7 +227,7 @@ def _query(shell: Shell, stage: Stage, given: dict[str, Any]) -> Request:
         return _request(stage.does, given, shell.surroundings.names)
     except CommandError as error:
         if error.code is Code.CORE_OBJECT:
-            raise _unclear("a core group or resource of the cluster") from None
+            raise _unclear("a query for a core cluster group or resource") from None
         raise _failure("ClusterObjectNotFound", f"{stage.does}: {error.problem}") from None
 
 
@@ -238,7 +238,7 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: F
     answer, noun = shell.answer, stage.does.partition("-")[2]
     assert answer is not None
     if answer.error == OTHER_CLUSTER:
-        why = Reason(f"depends on a cluster that may not be this one: {answer.output}", NAME_IT)
+        why = Reason(f"depends on a cluster that may not be the simulated one: {answer.output}", NAME_IT)
         shell.write([Unknown(why)], stage.out)
         return
     if answer.error:
@@ -252,7 +252,7 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: F
     if only is not None:
         things = [thing for thing in things if text_of(thing.get(only[0])).lower() == only[1].lower()]
         if not things and only[1].lower() in CORE_OBJECTS:
-            raise _unclear(f"the resources of {show(only[1])}")
+            raise _unclear(f"a query for the resources of {show(only[1])}")
     found: list[Any] = things if patterns is None else []
     for pattern in patterns or ():
         matches = operators.wildcard(pattern).fullmatch
@@ -260,7 +260,7 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: F
         found += here
         if noun == "ClusterParameter":
             if (not here or has_wildcards(pattern)) and not whole:  # a scenario need not list all parameters
-                why = Reason("depends on resource parameters that the scenario does not list", _LIST_PARAMETER)
+                why = Reason("depends on resource parameters that are not listed in the cluster file", _LIST_PARAMETER)
                 found.append(Unknown(why))
         elif not here and CORE_OBJECTS.get(pattern.lower()) == _NOUNS[noun]:
             found.append(Thing(f"{SPACE}.{noun}", (("Name", pattern),), pattern))
@@ -270,7 +270,7 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: F
     shell.write(found, stage.out)
 
 
-_LIST_PARAMETER = "ask for the parameter by name, and add it to the resource's 'parameters' in the cluster file"
+_LIST_PARAMETER = "query the parameter by name, and add it to the resource's 'parameters' in the cluster file"
 
 
 # --- changing -----------------------------------------------------------------------------------------------
@@ -321,7 +321,7 @@ def _remove_checkpoint_then(shell: Shell, stage: Stage, given: dict[str, Any]) -
     if len(answer.things) == 1:
         change(shell, stage, _with_input(stage.does, given, handed(answer.things[0]))[0])
         return
-    why = f"{len(answer.things)} resources have a checkpoint of that name; add -ResourceName"
+    why = needs_edit(f"{len(answer.things)} resources have a checkpoint with this name", "add -ResourceName")
     pass_over(shell, stage.call.text, answer.output if answer.error else why, stage.call.line)
 
 
@@ -378,7 +378,7 @@ def _changed_then(shell: Shell, stage: Stage, command: Command, writes: bool) ->
             Then("looked", [stage, None, None], Look(replace(command, text="", request=again), shell.node))
         )
     elif writes and not isinstance(command.request, SetParameters):
-        shell.write([Unknown(f"depends on the output of {stage.does}, which is not modelled")], stage.out)
+        shell.write([Unknown(f"depends on the output of {stage.does}, which is not simulated")], stage.out)
 
 
 # --- whole clusters and roles -------------------------------------------------------------------------------
@@ -394,7 +394,7 @@ def _cluster(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
 def _role(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
     """`Add-ClusterGenericServiceRole`: a group with the service as its resource, which comes online."""
     if "ServiceName" not in given:
-        raise Trouble("MissingMandatoryParameter", f"{stage.does} needs -ServiceName.", BINDING)
+        raise Trouble("MissingMandatoryParameter", f"{stage.does} requires -ServiceName.", BINDING)
     service = text_of(given["ServiceName"])
     group = text_of(given.get("Name") or service)
     keys = given.get("CheckpointKey")
@@ -448,7 +448,7 @@ def _property_then(shell: Shell, frame: Run, name: str) -> None:
     answer = shell.answer
     assert answer is not None
     if not answer.things:
-        frame.values[-1] = Unknown(f"depends on the {name} of an object of the cluster, which does not answer")
+        frame.values[-1] = Unknown(f"depends on the {name} property of a cluster object that could not be queried")
         return
     found = handed(answer.things[0])
     frame.values[-1] = found.get("Value") if found.kind.endswith("ClusterParameter") else members.get(found, name)
@@ -470,8 +470,12 @@ def set_property(shell: Shell, of: Thing, name: str, value: Any, text: str) -> N
     kind, names = _kind(of), shell.surroundings.names
     known = find(name, _SETTABLE.get(kind, ()))
     if known is None or type(value) is Unknown:
-        why = value.why if type(value) is Unknown else f"depends on {name} of a {kind}, which is not modelled"
-        shell.pass_over(shell.line(), text, prefixed("what it does", why))
+        why = (
+            value.why
+            if type(value) is Unknown
+            else f"depends on the {name} property of a {kind}, which is not simulated"
+        )
+        shell.pass_over(shell.line(), text, prefixed("its effect", why))
         return
     word, subject = Word(text_of(value), 0), Word(text_of(of), 0)
     try:

@@ -54,7 +54,7 @@ def begin(shell: Shell, stage: Stage, piped: bool) -> None:
     known = ALIASES.get(typed.lower(), typed).lower().rpartition("\\")[2]
     wanted = CMDLETS.get(known)
     if typed.lower() in shell.run_frame().code.whole.source.functions:
-        text = f"The term '{typed}' is not recognized: the function is defined further down, or nowhere that ran."
+        text = f"The term '{typed}' is not recognized: the function's definition has not run yet."
         raise Trouble("CommandNotFoundException", text, "System.Management.Automation.CommandNotFoundException")
     if wanted is None:
         beside = evaluated.script(shell, typed, stage.call.line, ".ps1")
@@ -82,7 +82,7 @@ def _action(given: str) -> str:
     """An `-ErrorAction` by its number or its beginning. Raises Trouble."""
     meant = [name for number, name in enumerate(_ACTIONS) if name.startswith(given) or given == str(number)]
     if len(meant) != 1:
-        raise refused(f"'{given}' is no -ErrorAction; Stop, Continue and SilentlyContinue are")
+        raise refused(f"invalid -ErrorAction '{given}'; use a value such as Stop, Continue or SilentlyContinue")
     return meant[0]
 
 
@@ -92,7 +92,7 @@ def _set_variables(shell: Shell, stage: Stage) -> None:
         common = COMMON.get(name.lower(), "")
         variable = value if kind == "named" else behind[2]
         if common.endswith("Variable") and isinstance(variable, str):
-            held: Any = Unknown(f"depends on -{common}, which is not followed here")
+            held: Any = Unknown(f"depends on the -{common} parameter, which is not supported")
             known = CMDLETS.get(ALIASES.get(called := text_of(stage.call.name).lower(), called).lower())
             modelled = (
                 shell.run_frame().scope.function(called)

@@ -414,7 +414,7 @@ class Part:
                     self._store(at, each)
                     self.step(at, "pop")
             case _:
-                raise SyntaxProblem("nothing can be assigned to this", at)
+                raise SyntaxProblem("invalid assignment; the left side must be a variable, property or index", at)
 
     def _result(self, node: Node) -> None:
         """The value that a statement comes to."""
@@ -546,14 +546,14 @@ class Part:
         self.statements(body)
         if catches:
             self.step(at, "close")
-            self.step(at, "jump", end, f"the try block on {self.compiler.location(at)} has no error to catch")
+            self.step(at, "jump", end, f"no error occurs in the try block on {self.compiler.location(at)}")
             self.here(caught)
             for kinds, handler in catches:
                 other = self.later()
                 self.step(at, "catch", kinds, other)
                 self.statements(handler)
                 self.step(at, "close")
-                self.step(at, "jump", end, "an earlier catch block takes the error")
+                self.step(at, "jump", end, "an earlier catch block handles the error")
                 self.here(other)
             self.step(at, "throw again")
         self.here(end)

@@ -37,7 +37,7 @@ def _shut_down(shell: Shell, stage: Stage, item: Any) -> None:
     named = [text_of(one) for one in each(stage.given.get("ComputerName", shell.here if item is NOTHING else item))]
     nodes = {name: shell.disks.machine(name, shell.here) if name else None for name in named}
     if here in nodes.values():
-        doubt.end_here(shell, f"{here}, where the script runs, shuts down before: nothing from here on is run")
+        doubt.end_here(shell, f"the script shuts down its own node, {here}, so the remaining commands do not run")
     timeout = as_number(stage.given.get("Timeout", -1))
     waits = bool(stage.given.get("Wait")) and timeout is not None and not 0 <= timeout * SECOND < BOOT
     last = True  # frames run in reverse order, and all nodes restart together

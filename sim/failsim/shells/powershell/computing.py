@@ -204,7 +204,7 @@ def _short(shell: Shell, frame: Run, holds: bool, end: int) -> None:
     """The left side of `-and` or `-or`; it stays where it does not decide."""
     frame.values[-1] = decided(shell, frame.values[-1])
     if frame.values[-1] is holds:
-        shell.skip(frame, end, f"the left side of the condition on {shell.location()} decides it")
+        shell.skip(frame, end, f"the left side of -and or -or on {shell.location()} already decides the condition")
     elif type(frame.values[-1]) is Unknown:
         shell.miss(frame, end, prefixed("whether it runs", frame.values[-1].why))
 
@@ -258,6 +258,12 @@ def _member(shell: Shell, frame: Run, static: bool) -> None:
         frame.values.append(value)
 
 
+_METHOD_ERRORS = {
+    "MethodNotFound": "method .{}() is not supported",
+    "InvokeMethodOnNull": "method .{}() is called on $null, or on an object that failsim does not simulate",
+}
+
+
 def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> None:
     given = [plain(each) for each in frame.values[len(frame.values) - count :]]
     del frame.values[len(frame.values) - count :]
@@ -273,20 +279,25 @@ def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> No
         evidence.hand_over(point)
         raise
     except Trouble as trouble:
-        evidence.miss(point, f"it fails: {trouble.text}")
+        trouble.why = trouble.why or _METHOD_ERRORS.get(trouble.name, "").format(values.shown(name))
+        evidence.miss(point, trouble.why or f"the method call fails: {trouble.text}")
         raise
     if len(shell.frames) == running and frame.values[depth:] == [None]:
-        evidence.miss(point, "the method had no effect and no result")
+        evidence.miss(point, f"method .{values.shown(name)}() had no effect and returned nothing")
     else:
         evidence.execute(point)
     for block in (each for each in given if isinstance(each, Block) and of in ([], None)):
-        shell.evidence_of(block.code.whole.source).miss(block.code.whole.points, "its collection is empty")
+        shell.evidence_of(block.code.whole.source).miss(
+            block.code.whole.points, "it runs for each item of an empty collection"
+        )
 
 
 def _index(shell: Shell, frame: Run) -> None:
     index, of = plain(frame.values.pop()), plain(frame.values.pop())
     if isinstance(of, list) and isinstance(index, int) and not -len(of) <= index < len(of) and shell.strict > 2:
-        raise Trouble("Refused", "Set-StrictMode refuses an index beyond the array", "System.IndexOutOfRangeException")
+        raise Trouble(
+            "Refused", "Set-StrictMode does not allow an index outside the array", "System.IndexOutOfRangeException"
+        )
     frame.values.append(members.at(of, index))
 
 

@@ -160,10 +160,10 @@ def in_kind(value: Any, written: str | None, kind: int) -> Value | None:
 
 def _whole(value: Any) -> int:
     if isinstance(value, list):
-        raise Trouble("PSInvalidCastException", "An array is no number.")
+        raise Trouble("PSInvalidCastException", "Cannot convert an array to a number.")
     number = as_number(value)
     if number is None:
-        raise Trouble("PSInvalidCastException", "This is no number.")
+        raise Trouble("PSInvalidCastException", "Cannot convert the value to a number.")
     whole: int = round(number)
     return whole
 

@@ -71,7 +71,7 @@ def from_unix(form: str) -> str | None:
     return None if None in parts else "".join(filter(None, parts))
 
 
-DAY = "depends on the day on which it runs"
+DAY = "depends on the current date, which is unknown"
 
 
 def _shown(part: re.Match[str], moment: datetime) -> str:

@@ -71,7 +71,7 @@ class Declarations(Expressions):
 
     def parameters(self) -> list[Node]:
         """`([string]$Name = 'x', $b)`: name, type, default, and the text of its attributes."""
-        self.needs("(", "a list of parameters")
+        self.needs("(", "a parameter list")
         found: list[Node] = []
         while True:
             self.breaks()
@@ -84,7 +84,7 @@ class Declarations(Expressions):
                 said += self.attributes()
             name = VARIABLE.match(self.text, self.at)
             if name is None:
-                raise self.problem("a parameter begins with $ here; '$Name' would be one")
+                raise self.problem("expected a parameter name that starts with '$', such as $Name")
             self.at = name.end()
             self.breaks()
             default = None
@@ -99,7 +99,7 @@ class Declarations(Expressions):
         """A class or an enumeration, after its keyword. Enumerations are known before the first line runs."""
         head = re.compile(r"[^{}]*\{").match(self.text, self.at)
         if head is None:
-            raise self.problem(f"what belongs to this {word} stands in braces", begin)
+            raise self.problem(f"missing '{{' after the {word} name", begin)
         self.at = head.end()
         self.deeper()
         inside: list[Node] = []
@@ -134,7 +134,7 @@ class Declarations(Expressions):
             self.breaks()
             self.at += len(self.word())
             self.breaks()
-            self.needs("(", "a call of the base constructor")
+            self.needs("(", "a base constructor call")
             inside += self._arguments()
             self.breaks()
         return [*inside, self.primary()]

@@ -47,10 +47,10 @@ def registry_call(shell: Shell, frame: Run, name: str, given: list[Any], text: s
         text = "Registry key name must start with a valid base key name."
         raise Trouble("ArgumentException", text, "System.ArgumentException")
     if not key.lower().startswith("hkey_local_machine"):
-        why = f"depends on {key}, which no scenario lists"
+        why = f"depends on {key}, which is outside HKLM and is not simulated"
         frame.values.append(Unknown(why) if name.lower() == "getvalue" else NOTHING)
         if name.lower() == "setvalue" and not key.lower().startswith(("hkey_current_user", "hkey_users")):
-            shell.pass_over(shell.line(), text, f"what it does {why}")  # these roots are views of the machine's keys
+            shell.pass_over(shell.line(), text, f"its effect {why}")  # these roots are views of the machine's keys
         return
     path = below(key.partition("\\")[2])
     value_name = text_of(given[1]) if len(given) > 1 else ""
@@ -97,7 +97,7 @@ def opened(shell: Shell, name: str, given: list[Any]) -> Thing:
     words = [text_of(each_one).lower() for each_one in given]
     elsewhere = name.lower() == "openremotebasekey"
     if name.lower() not in ("openremotebasekey", "openbasekey") or words[:1] != ["localmachine"]:
-        raise Trouble("MethodNotFound", f"{name} is not followed with these arguments.")
+        raise Trouble("MethodNotFound", f"{name}() is not supported with these arguments.")
     node = node_of(shell, words[1]) if elsewhere and len(words) > 1 else None
     if elsewhere and node is None:
         raise Trouble("IOException", "The network path was not found.", "System.IO.IOException")
@@ -163,7 +163,7 @@ def _delete_if_there_then(shell: Shell, text: str, request: DeleteValue | Delete
     if there or around(shell, at.node).has_more(at.key):
         enter(shell, text, request, shell.line(), "done", [Stage(None, None), None])
     else:
-        shell.pass_over(shell.line(), text, Reason("it found nothing to delete", MARK_HARMLESS))
+        shell.pass_over(shell.line(), text, Reason("the key or value to delete does not exist", MARK_HARMLESS))
 
 
 def _opened_then(shell: Shell, frame: Run, key: KeyPath, node: str | None, writable: bool) -> None:

@@ -363,7 +363,7 @@ def leave_behind(shell: Shell, frame: Run, why: str = "") -> None:
     """Say what a script that another one has called would have changed, had it not ended before, and not well."""
     left = behind(shell, frame)
     if left is not None:
-        why = why or f"the script in which it stands ends before, with status {shell.status}"
+        why = why or f"the called script exits with code {shell.status} before it reaches this command"
         shell.pass_over(*left, stopped(why), _later(shell, frame)[left])
 
 
@@ -384,7 +384,7 @@ def depends(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
     if changes.may_move_to_key(shell, stage.does, paths or [unknown]):
         forget_location(shell, unknown.why)
     unknown = Unknown(unknown.why)
-    why = prefixed("what it does", unknown.why)
+    why = prefixed("its effect", unknown.why)
     blocks = [value.code for value in stage.given.values() if isinstance(value, Block)]
     if stage.does == "function":
         assert stage.where is not None
@@ -428,7 +428,7 @@ def method(shell: Shell, unknown: Unknown, name: str, given: Sequence[Any], text
     for block in blocks:
         _leave_out(shell, shell.run_frame(), unknown, block.code.whole, None, block.code)
     if not (blocks and name.lower() == "foreach") and name.lower() not in calls.PURE:
-        shell.pass_over(shell.line(), text, prefixed("what it does", unknown.why))
+        shell.pass_over(shell.line(), text, prefixed("its effect", unknown.why))
     return unknown
 
 

@@ -50,7 +50,7 @@ def exists(shell: Shell, path: Any) -> Any:
     """Whether there is something at a path that is no key of the machine; Unknown: nobody knows here."""
     text = _whole(shell, path)
     if is_other_root(text):
-        return Unknown(f"depends on {text}, which no scenario lists")
+        return Unknown(f"depends on {text}, which is not simulated")
     own = _OF_SCRIPT.match(text)
     if own is None:
         return not_modelled(text) if OTHER_PROVIDER.match(text) else files.exists(shell, text)
@@ -71,7 +71,7 @@ def test(shell: Shell, path: Any, kind: str) -> Any:
         return kind == "leaf"
     if kind == "container" and not PureWindowsPath(text).suffix and not _OF_SCRIPT.match(text):
         return True  # assumed: a name without an extension is a folder's
-    return Unknown(f"depends on whether {text} is a file or a folder, which is not known here")
+    return Unknown(f"depends on whether {text} is a file or a folder, which is unknown")
 
 
 def _is_file(shell: Shell, path: str) -> bool:
@@ -91,7 +91,7 @@ def read(shell: Shell, stage: Stage, path: Any) -> None:
     if type(there) is Unknown:
         shell.write([there], stage.out)
     elif lists and not _MEANT.match(text):
-        shell.write([Unknown(f"depends on the files in {text}, which are not known here")], stage.out)
+        shell.write([Unknown(f"depends on the files in {text}, which are unknown")], stage.out)
     elif not there:
         shell.complain(Trouble("PathNotFound", _not_found(text), NOT_FOUND), stage.action)
     elif own is not None:
@@ -114,14 +114,14 @@ def change(shell: Shell, stage: Stage, path: Any) -> None:
         raise Trouble("NoKeysPath", _not_found(text), NOT_FOUND)
     goal, own = given.get("Destination"), _OF_SCRIPT.match(text)
     if goal is not None and key_of(shell, goal) is not None:
-        _unresolved(shell, stage, Unknown(f"depends on {text}, which no scenario lists"))
+        _unresolved(shell, stage, Unknown(f"depends on {text}, which is not simulated"))
     elif own is not None and own[1].lower() != "function" and stage.does in _SET_VARIABLES:
         stage.harmless = True
         if not given.get("WhatIf"):
             shell.assign(_variable(own), given.get("Value"))
     elif _OF_USERS.match(text) or text.lower().startswith("temp:"):
         stage.harmless = True
-        shell.write([Unknown(f"depends on {text}, which no scenario lists")] if _hands_on(stage) else [], stage.out)
+        shell.write([Unknown(f"depends on {text}, which is not simulated")] if _hands_on(stage) else [], stage.out)
     elif not on_file:
         _unresolved(shell, stage, not_modelled(text))
     else:
@@ -149,10 +149,10 @@ def _change_file(shell: Shell, stage: Stage, path: str) -> None:
         members = (("Name", path.rpartition("\\")[2]), ("FullName", path))
         shell.write([Thing("System.IO.FileInfo", members, path)], stage.out)
     elif _hands_on(stage):
-        shell.write([Unknown(f"depends on the file {path}, which is not known here")], stage.out)
+        shell.write([Unknown(f"depends on the file {path}, which is unknown")], stage.out)
 
 
 def _unresolved(shell: Shell, stage: Stage, unknown: Unknown) -> None:
     if not stage.given.get("WhatIf"):
         shell.write([unknown] if _hands_on(stage) else [], stage.out)
-        shell.pass_over(stage.call.line, stage.call.text, prefixed("what it does", Reason(unknown.why, MARK_HARMLESS)))
+        shell.pass_over(stage.call.line, stage.call.text, prefixed("its effect", Reason(unknown.why, MARK_HARMLESS)))

@@ -20,7 +20,7 @@ from failsim.shells.powershell.programs import pass_over
 from failsim.shells.powershell.reading import read
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Block, Trouble, Unknown, each, text_of
-from failsim.shells.reasons import Reason
+from failsim.shells.reasons import SUPPLY_FILE, Reason
 from failsim.shells.surroundings import SyntaxProblem
 from failsim.shells.windows import BITS_32
 
@@ -58,7 +58,7 @@ def script(shell: Shell, name: str, line: int, *ends: str) -> Block | None:
             )
         except SyntaxProblem as problem:
             where = text.count("\n", 0, problem.offset) + 1
-            pass_over(shell, path, f"line {where} of it is not understood: {problem.problem}", line)
+            pass_over(shell, path, f"syntax error on line {where} of this file: {problem.problem}", line)
             return Block(Compiler("", inside=line).script(read("")), "")
     return None
 
@@ -73,7 +73,7 @@ def _import(shell: Shell, stage: Stage, item: Any) -> None:
         if found is not None:
             shell.call(found.code, shell.root, None)
         elif is_module_path(name):
-            why = Reason(f"the module {text_of(name)} is not beside the script", "put the file beside the script")
+            why = Reason(f"module {text_of(name)} not found in the script's folder", SUPPLY_FILE)
             pass_over(shell, stage.call.text, why, stage.call.line)
         else:
             stage.harmless = True
@@ -95,13 +95,15 @@ def block(text: str, line: int) -> Block:
 def _evaluate(shell: Shell, stage: Stage, item: Any) -> None:
     given = stage.given.get("Command") if item is NOTHING else item
     if isinstance(given, Unknown):
-        pass_over(shell, stage.call.text, "the text that it runs is not known here", stage.call.line)
+        pass_over(shell, stage.call.text, "the string passed to Invoke-Expression is unknown", stage.call.line)
         return
     text = text_of(given)
     try:
         code = Compiler(text, inside=stage.call.line).script(read(text))
     except SyntaxProblem as problem:
-        pass_over(shell, text, f"it is not understood: {problem.problem}", stage.call.line)
+        pass_over(
+            shell, text, f"syntax error in the string passed to Invoke-Expression: {problem.problem}", stage.call.line
+        )
         return
     shell.call_block(Block(code, text), NOTHING, stage.out)
 
@@ -115,7 +117,7 @@ def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
     if "FilePath" in stage.given:
         found = script(shell, text_of(stage.given["FilePath"]), stage.call.line, ".ps1")
     if not isinstance(found, Block) or {"InitializationScript", "InputObject"} & stage.given.keys():
-        pass_over(shell, stage.call.text, "the script that it runs is not followed", stage.call.line)
+        pass_over(shell, stage.call.text, f"{stage.does} is not supported with these arguments", stage.call.line)
         return
     given = stage.given.get("ArgumentList")
     output = jobs.begin(shell, stage)
@@ -130,9 +132,9 @@ def _measure(shell: Shell, stage: Stage, item: Any) -> None:
     """What the block writes goes nowhere."""
     block = stage.given.get("Expression")
     if not isinstance(block, Block):
-        pass_over(shell, stage.call.text, "the script that it runs is not followed", stage.call.line)
+        pass_over(shell, stage.call.text, f"{stage.does} is not supported with these arguments", stage.call.line)
         return
-    length = Unknown("depends on how long Measure-Command has measured, which is not known here")
+    length = Unknown("depends on the duration that Measure-Command reports, which is unknown")
     shell.frames.append(Then("write", [[length], stage.out]))
     shell.call_block(block, item, None)
 

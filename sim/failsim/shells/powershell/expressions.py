@@ -242,7 +242,7 @@ class Expressions(Scanner):
             return self.primary()
         if char == "[":
             return self.unary()
-        raise self.problem("the name of a property or method goes on behind a dot, and none stands here")
+        raise self.problem("expected a property or method name after '.'")
 
     def _arguments(self) -> list[Node]:
         found: list[Node] = []
@@ -259,9 +259,9 @@ class Expressions(Scanner):
         if self.takes(","):
             self.breaks()
             if self.sees(")"):
-                raise self.problem("nothing stands between ',' and ')'")
+                raise self.problem("expected a value between ',' and ')'")
         elif not self.sees(")"):
-            raise self.problem(f"{of} stand between commas; ',' or ')' would go on")
+            raise self.problem(f"expected ',' or ')' in the list of {of}")
 
     def primary(self) -> Node:
         begin = self.at
@@ -271,7 +271,7 @@ class Expressions(Scanner):
                 return "sub", begin, self._until_closed(begin)
             variable = VARIABLE.match(self.text, self.at)
             if variable is None:
-                raise self.problem("'$' without a name; '$name' would be a variable")
+                raise self.problem("expected a variable name after '$'")
             self.at = variable.end()
             return self._variable(variable, begin)
         if char == "(":
@@ -280,7 +280,7 @@ class Expressions(Scanner):
             inner = self.statement()
             self.breaks()
             if not self.takes(")"):
-                raise self.problem("this parenthesis is never closed with ')'", begin)
+                raise self.problem("missing closing ')'", begin)
             return "paren", begin, inner
         if self.takes("@("):
             return "many", begin, self._until_closed(begin)
@@ -290,31 +290,35 @@ class Expressions(Scanner):
             self.at += 1
             script = self.script(begin)
             if not self.takes("}"):
-                raise self.problem("this block is never closed with '}'", begin)
+                raise self.problem("missing closing '}'", begin)
             return "block", begin, script, self.text[begin + 1 : self.at - 1]
         if char and (char in SINGLE + DOUBLE or char == "@"):
             return self.string()
         if NUMBER.match(self.text, self.at):
             number = self.number()
             if not END_OF_NUMBER.match(self.text, self.at) and not self.sees(":"):
-                raise self.problem(f"{self.text[self.at]!r} cannot stand right behind a number")
+                raise self.problem(f"unexpected {self.text[self.at]!r} after a number")
             return number
-        found = repr(self.text[self.at : self.at + 20].split()[0]) if self.text[self.at :].strip() else "the end"
-        raise self.problem(f"{found} stands where a value would")
+        found = (
+            repr(self.text[self.at : self.at + 20].split()[0])
+            if self.text[self.at :].strip()
+            else "the end of the script"
+        )
+        raise self.problem(f"expected a value, found {found}")
 
     def _until_closed(self, begin: int) -> list[Node]:
         self.deeper()
         found = self.statements()
         if not self.takes(")"):
-            raise self.problem("this parenthesis is never closed with ')'", begin)
+            raise self.problem("missing closing ')'", begin)
         self.depth -= 1
         return found
 
     def _variable(self, found: re.Match[str], begin: int) -> Node:
         name = found["braced"] or found["plain"]
         if found["plain"] and name not in "?$^" and NO_VARIABLE.match(self.text, found.end()):
-            right = f"'${{{name}}}:' is a variable before a colon"
-            raise self.problem(f"'${name}:' is no variable, and PowerShell runs nothing of the script; {right}", begin)
+            right = f"write '${{{name}}}:' for a variable followed by a colon"
+            raise self.problem(f"invalid variable reference '${name}:'; {right}", begin)
         return "var", begin, re.sub("`(.)", r"\1", name) if found["braced"] else name
 
     def table(self, begin: int) -> Node:
@@ -333,12 +337,12 @@ class Expressions(Scanner):
             else:
                 key = self.unary()
             self.blank()
-            self.needs("=", "an entry of '@{ ... }'")
+            self.needs("=", "a hashtable entry")
             self.breaks()
             entries.append((key, self.statement()))
             self.blank()
             if self.at < len(self.text) and self.text[self.at] not in "\r\n;}#":
-                raise self.problem("entries of '@{ ... }' stand on lines of their own, or between semicolons")
+                raise self.problem("hashtable entries must be separated by semicolons or line breaks")
 
     def is_newer(self, what: str) -> None:
         if self.newer is None:

@@ -29,8 +29,7 @@ from failsim.shells.powershell.values import (
     each,
     text_of,
 )
-from failsim.shells.reasons import MISSING_FILE, Reason
-from failsim.shells.surroundings import WHETHER_THERE
+from failsim.shells.reasons import may_not_exist
 
 _CONTENT = "Path LiteralPath Value Encoding Credential"
 CMDLETS = (
@@ -57,7 +56,7 @@ def text(shell: Shell, name: str) -> Any:
     held = shell.surroundings.held(name, shell.disks, shell.here)
     found = disks.text_of(held)
     if found is None:
-        return None if held is None else Unknown(f"depends on {name}, which is no text")
+        return None if held is None else Unknown(f"depends on {name}, which is not a text file")
     return Unknown(found.unknown) if found.unknown else found.text
 
 
@@ -65,7 +64,7 @@ def read(shell: Shell, stage: Stage, name: str) -> Any:
     """The text of a file that a cmdlet reads; Unknown: nobody knows it here; None: it complains, as it is not there."""
     found = text(shell, name)
     if found is None and not shell.disks.is_gone(name, shell.here):
-        return Unknown(f"depends on {name}, which is not beside the script")
+        return Unknown(f"depends on the file {name}, which is not in the script's folder")
     if found is None:
         said = f"Cannot find path '{name}' because it does not exist."
         shell.complain(
@@ -81,7 +80,13 @@ def readers(shell: Shell) -> Files:
 
 def keep(shell: Shell, name: Any, there: bool = True) -> None:
     """The script has made a file or a folder of which nobody knows what it holds, or removed it."""
-    content = disks.Written("", f"depends on {text_of(name)}, which the script has written") if there else None
+    content = (
+        disks.Written(
+            "", f"depends on the contents of {text_of(name)}, which the script creates but failsim does not simulate"
+        )
+        if there
+        else None
+    )
     shell.disks = shell.disks.having(text_of(name), shell.here, content)
 
 
@@ -89,7 +94,7 @@ def exists(shell: Shell, name: Any) -> Any:
     """Whether there is such a file or folder on this node; Unknown: nobody knows here."""
     path = text_of(name)
     found = shell.surroundings.has(path, shell.disks, shell.here)
-    why = Reason(f"depends on {path}, {WHETHER_THERE}", "put the file beside the script", MISSING_FILE)
+    why = may_not_exist(path)
     return Unknown(why) if found is None else found
 
 
@@ -120,7 +125,7 @@ def finish(shell: Shell, stage: Stage) -> None:
     unknown = next((one for one in stage.kept if type(one) is Unknown), None)
     objects = [one for one in stage.kept if isinstance(one, Thing | Table)]
     if unknown is None and objects and (stage.does == "Out-File" or any(one.has(OPAQUE) for one in objects)):
-        unknown = Unknown("depends on how objects are printed")
+        unknown = Unknown("depends on how PowerShell formats objects as text, which is not simulated")
     lines = [] if unknown is not None else list(map(text_of, stage.kept))
     text = ("" if given.get("NoNewline") else "\n").join([*lines, ""])
     for name in _paths(stage):
@@ -137,16 +142,16 @@ def static(shell: Shell, name: str, given: list[Any]) -> Any:
     if name == "exists":
         return exists(shell, path)
     if name.startswith(("get", "enumerate", "readallbytes")):
-        return Unknown(f"depends on {path or 'a folder'}, which is not known here")
+        return Unknown(f"depends on {path or 'a folder'}, which is unknown")
     if name == "createdirectory":
         keep(shell, path)
-        return Unknown(f"depends on the folder {path}, which is not modelled")
+        return Unknown(f"depends on the folder {path}, which is not simulated")
     if name in ("readalltext", "readalllines") and path:
         found = text(shell, path)
         if found is None and shell.disks.is_gone(path, shell.here):
             raise Trouble("FileNotFoundException", f"Could not find file '{path}'.", "System.IO.FileNotFoundException")
         if found is None:
-            return Unknown(f"depends on {path}, which is not beside the script")
+            return Unknown(f"depends on the file {path}, which is not in the script's folder")
         return Array(found.splitlines()) if name == "readalllines" and type(found) is not Unknown else found
     if name == "delete":
         shell.disks = removed(path, shell.disks, shell.here)
@@ -161,7 +166,7 @@ def static(shell: Shell, name: str, given: list[Any]) -> Any:
         before = disks.text_of(held) or disks.Written("")
         shell.disks = shell.disks.having(path, shell.here, disks.Written(before.text + lines, before.unknown))
     else:
-        raise Trouble("MethodNotFound", f"{name} of a file is not followed with these arguments.")
+        raise Trouble("MethodNotFound", f"File method {name}() is not supported with these arguments.")
     return NOTHING
 
 
@@ -212,7 +217,10 @@ def _table(items: list[Any], delimiter: str) -> str:
     things = [item for item in items if isinstance(item, Thing)]
     if len(things) < len(items):
         raise Unclear(
-            next((item for item in items if type(item) is Unknown), Unknown("depends on what has no properties"))
+            next(
+                (item for item in items if type(item) is Unknown),
+                Unknown("depends on CSV output for values without properties, which is not supported"),
+            )
         )
     names = [name for name, _ in things[0].pairs()] if things else []
     rows = [names, *([text_of(thing.get(name)) for name in names] for thing in things)]
@@ -237,7 +245,9 @@ def _frozen(value: Any) -> Any:
             return "of", type(value).__name__, int(value)
         case float():
             return "of", type(value).__name__, float(value)
-    raise Unclear(value if type(value) is Unknown else Unknown("depends on an object that is not kept here"))
+    raise Unclear(
+        value if type(value) is Unknown else Unknown("depends on exporting an object whose type is not supported")
+    )
 
 
 _PLAIN = (bool, int, float, str, type(None))
@@ -265,7 +275,9 @@ def _import(shell: Shell, stage: Stage, item: Any) -> None:
             shell.write([_thawed(one) for one in held.objects], stage.out)
         elif (found := read(shell, stage, text_of(path))) is not None:
             unknown = (
-                found if type(found) is Unknown else Unknown(f"depends on {text_of(path)}, which is not read here")
+                found
+                if type(found) is Unknown
+                else Unknown(f"depends on the file {text_of(path)}, which failsim cannot import")
             )
             shell.write([unknown], stage.out)
 

@@ -38,7 +38,7 @@ def begin(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
     same = stage.call.operator == "."
     scope = stage.scope = outer if same else Scope(outer)
     if shell.strict > 1 and _is_called_like_a_method(stage.call):
-        raise refused("Set-StrictMode refuses a function call with parentheses and commas")
+        raise refused("Set-StrictMode does not allow calling a function like a method, as in Name(a, b)")
     bound: list[Parameter] = []
     if not same or code.parameters:
         bound, missing = bind(shell, stage, code, scope, piped=piped)
@@ -51,7 +51,7 @@ def begin(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
         and code.bound
         and not any(each.piped or each.piped_by_name for each in code.parameters if each not in bound)
     ):
-        raise refused("the function has no parameter left that takes what is piped to it")
+        raise refused("the function has no unbound parameter that accepts pipeline input")
     if piped:
         stage.kept.append([])
     if "begin" in code.named:
@@ -88,7 +88,7 @@ def bind(
     filled = [each.name.lower() for each in code.parameters if piped and (each.piped or each.piped_by_name)]
     selected = parameter_sets.selected_set(code, given, filled)
     if selected is None:
-        raise refused("the given parameters do not select exactly one parameter set")
+        raise refused("the arguments do not match exactly one parameter set")
     if code.bound:
         scope.variables["pscmdlet"] = Thing(CMDLET, (("ParameterSetName", selected),), CMDLET)
     return bound, parameter_sets.missing(code, selected, (*given, *filled))
@@ -152,7 +152,7 @@ def _given_to(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[st
                 raise Trouble("MissingArgument", f"Missing an argument for parameter '{parameter.name}'.", BINDING)
             _, _, value, written = rest.pop(0)
         if parameter.name.lower() in named:
-            raise refused(f"-{parameter.name} is given twice")
+            raise refused(f"parameter -{parameter.name} is specified more than once")
         named[parameter.name.lower()] = value if written is None else Typed(value, written)
     if code.bound and not loose and isinstance(stage.call.name, str):
         named = dict(defaults(shell, stage.call.name)) | named
@@ -164,7 +164,7 @@ def _parameter_of(code: Any, name: str) -> Any:
     exact = [each for each in code.parameters if low in (each.name.lower(), *each.aliases)]
     begun = exact or [each for each in code.parameters if each.name.lower().startswith(low)]
     if len(begun) > 1:
-        raise refused(f"-{name} may be -{begun[0].name} or -{begun[1].name}")
+        raise refused(f"parameter -{name} is ambiguous; it matches -{begun[0].name} and -{begun[1].name}")
     return begun[0] if begun else None
 
 

@@ -50,7 +50,7 @@ def go_on(shell: Shell, stage: Stage, machine: Batch, begun: bool) -> None:
             from failsim.shells.powershell import doubt  # noqa: PLC0415 - it needs all cmdlets
 
             here = shell.surroundings.node
-            doubt.end_here(shell, f"{here}, where the script runs, shuts down before: nothing from here on is run")
+            doubt.end_here(shell, f"the script shuts down its own node, {here}, so the remaining commands do not run")
         away = asked.node is not None and asked.node != shell.surroundings.node
         asked = replace(asked, label=f"line {stage.call.line}" + (f" on {asked.node}" if away else ""))
     elif isinstance(asked, PassOver):

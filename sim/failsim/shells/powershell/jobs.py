@@ -59,7 +59,7 @@ def _of_job(shell: Shell, stage: Stage, item: Any) -> None:
             job.get("*output").clear()
         job.put("*listed", not stage.given.get("AutoRemoveJob"))
     known = meant and "State" not in stage.given
-    shell.write(found if known else [Unknown("depends on a job that is not known here")], stage.out)
+    shell.write(found if known else [Unknown("depends on a background job whose state is unknown")], stage.out)
 
 
 def _remove(shell: Shell, stage: Stage, item: Any) -> None:

@@ -56,7 +56,7 @@ def _may_load_functions(source: Compiler) -> bool:
 
 
 def _no_function(source: Compiler) -> str:
-    return f"{CALL} names no function of the file; it defines {', '.join(source.functions.values()) or 'none'}"
+    return f"{CALL} must name a function in the file; the file defines {', '.join(source.functions.values()) or 'none'}"
 
 
 def _bind(shell: Shell, code: Code, words: Sequence[str]) -> None:
@@ -65,8 +65,8 @@ def _bind(shell: Shell, code: Code, words: Sequence[str]) -> None:
         bound, missing = functions.bind(shell, stage, code, shell.root, piped=False)
     except Trouble as trouble:
         if words:
-            raise SyntaxProblem(f"the script does not take the arguments after '--': {trouble.text}", 0) from None
-        why = Reason(trouble.text, "pass the parameters of one set after '--'")
+            raise SyntaxProblem(f"the script rejects the arguments after '--': {trouble.text}", 0) from None
+        why = Reason(trouble.text, "pass the parameters of one parameter set after '--'")
         shell.frames.append(Then("nothing", [], PassOver(1, "param(...)", why, Location(1))))
         return
     shell.root.variables |= {f"*missing {parameter.name.lower()}": True for parameter in missing}

@@ -34,7 +34,7 @@ def runs_alone(text: str) -> bool:
     found.read(script)
     if found.variable:
         at = max(0, text.lower().find(f"${found.variable}"))
-        raise CommandError(f"'${found.variable}' is a variable; write what it holds where it is used", at)
+        raise CommandError(f"variable '${found.variable}' is not set; replace it with its value", at)
     return not (script[4] and _leaves_something(script[4][-1]))
 
 

@@ -115,7 +115,7 @@ _OWNER = "*owner"
 
 
 def _unmodelled(of: Any, name: str) -> Unknown:
-    return Unknown(f"depends on the property {name} of a {values.type_name(of)}, which is not modelled")
+    return Unknown(f"depends on the {name} property of [{values.type_name(of)}], which is not supported")
 
 
 def _intrinsic(of: Any, name: str) -> Any:
@@ -173,7 +173,7 @@ def lacks(of: Thing, name: str) -> bool:
 def not_known(of: Thing, name: str) -> Unknown:
     """A property that an object has, and that is not modelled."""
     what = of.get(MORE) or (not of.has(OPAQUE) and text_of(of)) or of.kind.rpartition(".")[2]
-    return Unknown(Reason(f"depends on the {name} of {what}, which is not known here", remedy_of(what)))
+    return Unknown(Reason(f"depends on the property '{name}' of {what}, which is unknown", remedy_of(what)))
 
 
 _OF_TABLES = ("keys", "values")
@@ -210,7 +210,7 @@ def _properties(of: Thing) -> Array:
 
 def _of_date(of: Date, name: str) -> Any:
     if name in ("year", "month", "day", "dayofyear", "dayofweek") and dates.is_today(of):
-        return Unknown("depends on the day on which it runs")
+        return Unknown(dates.DAY)
     moment = dates.when(of)
     whole = {
         "year": moment.year, "month": moment.month, "day": moment.day, "hour": moment.hour, "minute": moment.minute,
@@ -269,7 +269,9 @@ def put(of: Any, name: str, value: Any) -> None:
         case Thing() if not lacks(of, name):
             raise Unclear(not_known(of, name))
         case list():
-            raise Trouble("Refused", f"{name} cannot be set on an array; 'foreach' sets it on each element")
+            raise Trouble(
+                "Refused", f"cannot set the {name} property on an array; use 'foreach' to set it on each element"
+            )
         case Unknown():
             if name.lower() not in _OF_WINDOWS:
                 raise Unclear(of)
@@ -323,7 +325,7 @@ def put_at(of: Any, index: Any, value: Any) -> None:
         keys = [key for key, _ in of.pairs()]
         if not 0 <= index < len(keys):
             raise Trouble(
-                "NotFollowed", "a number that indexes an ordered table is a position; use Add() for a new key"
+                "NotFollowed", "an [ordered] hashtable treats a numeric index as a position; use .Add() to add a key"
             )
         index = keys[index]
     if isinstance(of, Table):

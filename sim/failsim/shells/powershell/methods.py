@@ -61,14 +61,16 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
         _invoke(shell, frame, "value", of, given)
     elif not static and low in ("where", "foreach") and given and isinstance(given[0], Block):
         if len(given) > 1:
-            raise Trouble("NotFollowed", f"{name}() with more than a block is not followed")
+            raise Trouble(
+                "NotFollowed", f"method .{name}() is supported only with a script block as its single argument"
+            )
         if isinstance(of, Growing) and of.of and low == "foreach":
-            raise Trouble("NotFollowed", "ForEach() of a generic List is not supported")
+            raise Trouble("NotFollowed", "method .ForEach() of a generic List is not supported")
         _invoke(shell, frame, low, given[0], [] if of is None else each(of))
     elif kind == "threading.thread" and low == "sleep" and len(given) == 1:
         length = given[0].length if isinstance(given[0], Span) else convert("int", given[0]) * 1000
         if length < 0:
-            raise Trouble("NotFollowed", "an endless sleep is not supported")
+            raise Trouble("NotFollowed", "Thread.Sleep() with an infinite timeout is not supported")
         frame.values.append(NOTHING)
         shell.frames.append(Then("nothing", [], Pause(length)))
     elif kind.endswith("diagnostics.stopwatch") and low == "startnew":
@@ -109,8 +111,8 @@ def _of_function(shell: Shell, name: str) -> Any:
     if name in ("writeverbose", "writedebug", "writewarning", "writeprogress", "writeinformation"):
         return NOTHING
     if name.startswith("get"):
-        return Unknown(f"depends on $PSCmdlet.{name}(), which is not modelled")
-    raise Trouble("NotFollowed", "that method is not followed; 'throw', Write-Error and Write-Output are")
+        return Unknown(f"depends on $PSCmdlet.{name}(), which is not supported")
+    raise Trouble("NotFollowed", f"$PSCmdlet.{name}() is not supported; use 'throw', Write-Error or Write-Output")
 
 
 def _of_thing(shell: Shell, of: Thing, name: str, given: list[Any], text: str) -> Any:
@@ -120,12 +122,12 @@ def _of_thing(shell: Shell, of: Thing, name: str, given: list[Any], text: str) -
     if name.lower() in ("close", "dispose"):
         return NOTHING
     if of.kind == statics.WATCH and name.lower() in ("stop", "start", "reset", "restart"):
-        if name.lower() != "start":  # from now on, the elapsed time is not modelled
+        if name.lower() != "start":  # from now on, the elapsed time is not supported
             of.members = opaque.thing(of.kind).members
         return NOTHING
     if name.lower() not in harmless_methods.ON_ANY_OBJECT:
-        programs.pass_over(shell, text, f"what {name}() of {of.kind} does is not followed")
-    return Unknown(f"depends on {name}() of {of.kind}, which is not modelled")
+        programs.pass_over(shell, text, f"method .{name}() of [{of.kind}] is not supported")
+    return Unknown(f"depends on method .{name}() of [{of.kind}], which is not supported")
 
 
 def _invoke(shell: Shell, frame: Run, what: str, block: Block, given: list[Any]) -> None:

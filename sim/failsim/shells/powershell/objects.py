@@ -36,7 +36,7 @@ from failsim.shells.powershell.values import (
 def _begin_for_each(shell: Shell, stage: Stage) -> None:
     given = stage.given
     for name in sorted(given.keys() & {"Parallel", "InputObject"}):
-        raise Trouble("NotFollowed", f"-{name} of ForEach-Object is not followed")
+        raise Trouble("NotFollowed", f"ForEach-Object -{name} is not supported")
     if isinstance(given.get("Process"), str):
         given["MemberName"] = given.pop("Process")
     more = [one for name in ("ArgumentList", "RemainingScripts") if name in given for one in each(given.pop(name))]
@@ -129,11 +129,11 @@ def _begin_where(shell: Shell, stage: Stage) -> None:
         elif takes and low not in COMMON_SWITCHES and (kind == "named" or rest):
             named[takes[0]] = value if kind == "named" else rest.pop(0)[2]
         elif low not in COMMON_SWITCHES:
-            raise Trouble("NotFollowed", f"-{name} of Where-Object is not followed")
+            raise Trouble("NotFollowed", f"Where-Object -{name} is not supported")
     loose[:0] = [named[name] for name in ("filterscript", "property") if name in named]
     loose += [named["value"]] if "value" in named else []
     if not loose:
-        raise Trouble("MissingMandatoryParameter", "Where-Object needs a block or the name of a property.", BINDING)
+        raise Trouble("MissingMandatoryParameter", "Where-Object requires a script block or a property name.", BINDING)
     if len(loose) != 1 + bool(test) or (test and isinstance(loose[0], Block)):
         raise Trouble("NotFollowed", "Where-Object is not supported with these arguments")
     stage.given = {"What": loose[0], "Test": test, "Value": loose[1] if test else None}
@@ -256,7 +256,7 @@ def _selected(shell: Shell, stage: Stage, items: list[Any]) -> None:
     if "ExpandProperty" in given:
         name = text_of(given["ExpandProperty"])
         if "Property" in given or "*" in name:
-            raise Unclear(Unknown("depends on Select-Object with these arguments, which is not modelled"))
+            raise Unclear(Unknown("depends on -ExpandProperty with -Property or a wildcard, which is not supported"))
         found: list[Any] = []
         for item in items:
             value = members.get(item, name)
@@ -323,16 +323,18 @@ def _measured(items: list[Any], given: dict[str, Any]) -> list[tuple[str, Any]]:
     """Raises Trouble and Unclear."""
     name = given.get("Property")
     if isinstance(name, list | Block) or "*" in text_of(name):
-        raise Unclear(Unknown("depends on Measure-Object with this -Property, which is not modelled"))
+        raise Unclear(
+            Unknown("depends on a list, script block or wildcard in Measure-Object -Property, which is not supported")
+        )
     items = items if name is None else [members.get(item, text_of(name)) for item in items]
     items = [item for item in items if item is not None]
     result: list[tuple[str, Any]] = [("Count", len(items))]
     if any(given.get(each) for each in ("Sum", "Average", "Maximum", "Minimum")):
         if any(type(item) is str and values.number_of_text(item) is None for item in items):
-            raise Unclear(Unknown("depends on Measure-Object of text, which is not modelled"))
+            raise Unclear(Unknown("depends on Measure-Object with text input, which is not supported"))
         numbers = [as_number(item) for item in items]
         if None in numbers:
-            raise Trouble("NotFollowed", "Measure-Object is followed for numbers alone")
+            raise Trouble("NotFollowed", "Measure-Object is supported only for numbers")
         result += [
             ("Average", sum(numbers) / len(numbers) if numbers and given.get("Average") else None),
             ("Sum", float(sum(numbers)) if given.get("Sum") else None),

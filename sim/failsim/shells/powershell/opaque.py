@@ -42,7 +42,7 @@ def is_harmless(of: Any, method: str) -> bool:
 
 def result(kind: str, method: str, given: list[Any]) -> Any:
     """What a harmless method returns, and what it puts into its `[ref]` arguments."""
-    unknown = Unknown(f"depends on {method}() of {kind}, which is not modelled")
+    unknown = Unknown(f"depends on the result of method .{method}() of [{kind}], which is not simulated")
     for each in given:
         if isinstance(each, Reference):
             each.variables[each.name] = unknown

@@ -68,7 +68,7 @@ def binary(operator: str, left: Any, right: Any) -> Any:
         return {"and": one and other, "or": one or other, "xor": one != other}[operator]
     if operator in ("shl", "shr"):
         if type(as_number(left)) is not int:
-            raise not_modelled(f"-{operator} of a {type_name(left)}")
+            raise not_modelled(f"-{operator} on a value of type [{type_name(left)}]")
         number, by = convert("int", left), convert("int", right) & 31
         return _wrapped(number << by if operator == "shl" else number >> by)
     if operator == "is":
@@ -108,7 +108,7 @@ def unary(operator: str, value: Any) -> Any:
             )
         case "bnot":
             if type(as_number(value)) in (Int64, UInt32, UInt64):
-                raise not_modelled(f"-bnot of a {type_name(value)}")
+                raise not_modelled(f"-bnot on a value of type [{type_name(value)}]")
             return ~convert("int", value)
         case "+":
             return add(0, value)
@@ -169,7 +169,7 @@ def _multiply(left: Any, right: Any) -> Any:
             raise cannot_convert(right, "System.Int32")
         if times < 0:
             name = "ArgumentOutOfRangeException" if isinstance(left, str) else "InvalidCastIConvertible"
-            raise Trouble(name, "A text or an array is not repeated a negative number of times.")
+            raise Trouble(name, "A string or an array cannot be repeated a negative number of times.")
         if len(left) * times > LONGEST:
             raise TooMuch
         return str(left) * times if isinstance(left, str) else Array(list(left) * times)
@@ -298,7 +298,9 @@ def _bits(operator: str, left: Any, right: Any) -> Any:
     other = as_number(right) if one is not None or isinstance(right, str) else None
     if one is None or other is None:
         real = isinstance(one, float) or isinstance(right, float)
-        raise Trouble("NullReferenceException" if real else "MethodNotFound", "There is no such operation on arrays.")
+        raise Trouble(
+            "NullReferenceException" if real else "MethodNotFound", "Bitwise operators are not defined for arrays."
+        )
     result = {"band": int.__and__, "bor": int.__or__, "bxor": int.__xor__}[operator](
         _bit_pattern(one), _bit_pattern(other)
     )
@@ -353,7 +355,7 @@ def order_texts(one: str, other: str, *, cased: bool = False) -> int:
         return (one < other) - (one > other) if cased else 0
     first = next((a + b for a, b in zip(left, right, strict=False) if a != b), "")
     if "-" in first or "'" in first or not first.isascii():
-        raise not_modelled("how the culture sorts hyphens and accents")
+        raise not_modelled("culture-specific sorting of hyphens and accents")
     return (left > right) - (left < right)
 
 
@@ -377,7 +379,7 @@ def order(left: Any, right: Any, *, cased: bool = False) -> int:
         return int(truth(left)) - int(truth(right))
     if isinstance(left, int | float | Decimal | Char):
         if isinstance(right, list | Table) or (isinstance(right, Thing) and right.text is None):
-            text = f'Could not compare "{text_of(left)}" to "{text_of(right)}". Error: the types do not fit.'
+            text = f'Could not compare "{text_of(left)}" to "{text_of(right)}". Error: the types are incompatible.'
             raise Trouble("ComparisonFailure", text)
         number = as_number(right)
         if number is None:
@@ -518,7 +520,7 @@ def _contains(left: Any, right: Any, cased: bool) -> bool:
 def _replace(left: Any, right: Any, cased: bool) -> Any:
     given = list(right) if isinstance(right, list) else [right]
     if len(given) > 2:
-        raise Trouble("BadReplaceArgument", "The -replace operator takes a pattern and what stands in its place.")
+        raise Trouble("BadReplaceArgument", "The -replace operator takes only a pattern and a replacement.")
     found = expression(text_of(given[0]) if given else "", cased)
     if any(isinstance(each, Block) for each in given):
         raise not_modelled("a script block after -replace")
@@ -551,7 +553,7 @@ def _substituted(template: str, found: re.Match[str]) -> str:
 def _split(left: Any, right: Any, cased: bool) -> Array:
     given = list(right) if isinstance(right, list) else [right]
     if not 0 < len(given) < 4 or given[2:] == [3]:  # 3 is SimpleMatch and RegexMatch at once
-        raise Trouble("BadOperatorArgument", "-split takes a pattern, a number and options that go together.")
+        raise Trouble("BadOperatorArgument", "The -split operator takes a pattern, a count and compatible options.")
     most = 0
     if len(given) > 1:
         if isinstance(given[1], str) and not re.fullmatch(r"\s*-?\d+\s*", given[1]):
@@ -560,7 +562,7 @@ def _split(left: Any, right: Any, cased: bool) -> Array:
     pattern = text_of(given[0])
     options = set(re.findall("[a-z]+", text_of(given[2]).lower())) if len(given) > 2 else set()
     if isinstance(given[0], Block) or options - {"simplematch", "regexmatch", "ignorecase"}:
-        raise not_modelled("-split with a script block or these options")
+        raise not_modelled("-split with a script block or an advanced option")
     found = expression(
         re.escape(pattern) if "simplematch" in options else pattern, cased and "ignorecase" not in options
     )

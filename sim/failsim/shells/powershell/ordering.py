@@ -98,7 +98,7 @@ def _grouped(stage: Stage, rows: list[Any]) -> list[Any]:
 def _compare(shell: Shell, stage: Stage) -> None:
     """What only one side has; an object is matched once. Raises Trouble."""
     if any(isinstance(name, Block | Table) for name in _wanted(stage)):
-        raise Trouble("NotFollowed", "a calculated property of Compare-Object is not supported")
+        raise Trouble("NotFollowed", "calculated properties in Compare-Object are not supported")
     given, names = stage.given, [text_of(name) for name in _wanted(stage)]
     sides = given.get("ReferenceObject"), given.get("DifferenceObject", stage.kept)
     if any(side is None for side in sides):

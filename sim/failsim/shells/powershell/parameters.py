@@ -73,7 +73,7 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str,
             if (kind == "bool" and isinstance(value, str | None)) or (
                 kind == "string" and code.bound and isinstance(value, list)
             ):
-                raise refused(f"what is given for -{parameter.name} is no [{kind}]")
+                raise refused(f"the argument for -{parameter.name} must be of type [{kind}]")
             scope.variables[name] = fitting(parameter, value)
             bound.append(parameter)
         elif switch:
@@ -97,7 +97,7 @@ def fitting(parameter: Parameter, value: Any) -> Any:
     if not parameter.kind:
         return None if value is NOTHING else value
     if parameter.kind.lower() == "ref" and not isinstance(value, Reference | Unknown | None):
-        raise refused(f"-{parameter.name} takes a reference, such as ([ref]$name)")
+        raise refused(f"the argument for -{parameter.name} must be a reference, such as ([ref]$name)")
     if parameter.kind.lower() == "pscustomobject":  # unlike a cast, a parameter converts no hashtable
         return None if value is NOTHING else value
     try:

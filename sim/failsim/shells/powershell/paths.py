@@ -116,7 +116,7 @@ def around(shell: Shell, node: str | None = None) -> Surroundings:
 
 def not_modelled(path: str) -> Unknown:
     """The contents of a drive such as `Cert:`."""
-    return Unknown(f"depends on {path}, which is on a drive that is not modelled")
+    return Unknown(f"depends on {path}, which is on a PowerShell drive that is not simulated")
 
 
 def peek(shell: Shell, at: Target, then: str, given: list[Any]) -> None:
@@ -187,7 +187,7 @@ def _move(shell: Shell, stage: Stage, item: Any) -> None:
     if key is None:
         _location(shell, stage, item)
     elif is_pattern(stage, paths[0], key):
-        raise Unclear(Unknown(f"depends on a wildcard in {stage.does}, which is not modelled"))
+        raise Unclear(Unknown(f"depends on a wildcard in {stage.does}, which is not supported"))
     else:
         peek(shell, target(key), "move", [stage, item, key])
 

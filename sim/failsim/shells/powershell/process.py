@@ -27,7 +27,7 @@ _RELEASES = (
 
 
 def _system(_: Shell) -> Thing:
-    why = "depends on the release of Windows, which is not known here"
+    why = "depends on the Windows version, which is unknown"
     version = Unknown(why, among=tuple(map(values.version, _RELEASES)))
     said = (("Platform", "Win32NT"), ("Version", version), ("VersionString", Unknown(why, "Microsoft Windows NT ")))
     return Thing("System.OperatingSystem", said, "Microsoft Windows NT")
@@ -63,14 +63,12 @@ def get(shell: Shell, of: Kind, name: str) -> Any:
     if _name(of) == "encoding":
         return name
     found = _PROPERTIES.get(name.lower()) if _name(of) == "environment" else None
-    return Unknown(f"depends on [{of.name}]::{name}, which is not known here") if found is None else found(shell)
+    return Unknown(f"depends on [{of.name}]::{name}, which is unknown") if found is None else found(shell)
 
 
 def _variable(shell: Shell, name: Any, target: Any = "Process") -> Any:
     if text_of(target).lower() not in ("process", "0"):
-        return Unknown(
-            f"depends on the {text_of(target)} environment variable {text_of(name)}, which is not known here"
-        )
+        return Unknown(f"depends on the {text_of(target)} environment variable {text_of(name)}, which is unknown")
     return shell.variable(f"env:{text_of(name)}")
 
 

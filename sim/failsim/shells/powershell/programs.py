@@ -32,7 +32,7 @@ from failsim.shells.powershell.binding import arguments, bind, cmdlet
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Thing, Unclear, Unknown, convert, each, text_of
-from failsim.shells.reasons import Reason, prefixed
+from failsim.shells.reasons import Reason, needs_edit, prefixed
 
 _CMDLET = re.compile(r"(?:\w+\\)?[A-Za-z]+-\w+")
 """How a cmdlet or a function is called, and hardly a program."""
@@ -82,7 +82,7 @@ def _begin(shell: Shell, stage: Stage) -> None:
         run(shell, stage, words)
         return
     shell.status = 0
-    pass_over(shell, stage.call.text, prefixed("what it does", unknown.why), stage.call.line)
+    pass_over(shell, stage.call.text, prefixed("its effect", unknown.why), stage.call.line)
     shell.write([unknown], stage.out)
 
 
@@ -100,14 +100,14 @@ def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
             if not side_effects.is_query(tool, given[1:]):
                 shell.status = 1
                 shell.fault()
-                pass_over(shell, line, f"it is not understood: {error.problem}", stage.call.line)
+                pass_over(shell, line, f"cannot analyze this command: {error.problem}", stage.call.line)
                 return
     if command is not None and not isinstance(command.request, _FOUND):
         _enter(shell, stage, command)
     elif tool not in PROGRAMS and _CMDLET.fullmatch(given[0]):
         if alters(shell, stage.given.get("Known", given), piped=bool(stage.given.get("Reads"))):
             remedy = side_effects.how_to_declare(given[0])
-            pass_over(shell, line, Reason(f"what {given[0]} does is not followed", remedy), stage.call.line)
+            pass_over(shell, line, Reason(f"the command {given[0]} is not supported", remedy), stage.call.line)
         else:
             shell.prove()
         shell.write([found_by(given[0])], stage.out)
@@ -126,7 +126,7 @@ def answers(shell: Shell, stage: Stage) -> bool:
 
 def found_by(name: str) -> Unknown:
     """What a command finds or says that is not simulated."""
-    return Unknown(f"depends on what {name} finds, which is not known here")
+    return Unknown(f"depends on the result of {name}, which is unknown")
 
 
 def alters(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool:
@@ -148,7 +148,7 @@ def _start(shell: Shell, stage: Stage, _: Any) -> None:
     """`Start-Process FILE ARGUMENTS`: what it says goes nowhere; `-PassThru` hands on how it has ended."""
     given = stage.given
     if text_of(given.get("Verb", "open")).lower() not in ("open", "runas", "runasuser"):
-        raise Unclear(Unknown("depends on this -Verb of Start-Process, which is not modelled"))
+        raise Unclear(Unknown("depends on the -Verb value passed to Start-Process, which is not supported"))
     texts = [text_of(word) for word in each(given["ArgumentList"])] if given.get("ArgumentList") is not None else []
     words = [text_of(given.get("FilePath")), *(word.text for text in texts for word in split(text))]
     shell.frames.append(Then("status", [shell.status]))
@@ -168,8 +168,8 @@ def _started_then(shell: Shell, stage: Stage) -> None:
 
 def _configure(shell: Shell, stage: Stage, _: Any) -> None:
     """`Start-DscConfiguration`: each node sets what a configuration says, now and perhaps again later."""
-    right = "'Invoke-Command NODE { Set-ItemProperty ... }' for each node"
-    pass_over(shell, stage.call.text, f"what a configuration sets is not followed; write {right}", stage.call.line)
+    fix = "make the change with 'Invoke-Command NODE { Set-ItemProperty ... }' instead"
+    pass_over(shell, stage.call.text, needs_edit("DSC configurations are not analyzed", fix), stage.call.line)
 
 
 CMDLETS = (
@@ -226,7 +226,10 @@ _REDIRECTS_ERRORS = re.compile(r"\b(?:reg|net)(?:\.exe)?\s.*\s[2*]>", re.IGNOREC
 def failed(shell: Shell, stage: Stage) -> None:
     """A program has failed: before 7.2 its redirected errors are PowerShell's own (about_Preference_Variables)."""
     if _REDIRECTS_ERRORS.search(stage.call.text) and shell.preference() == "stop":
-        why = "in Windows PowerShell its error stops the script, as it is redirected under 'Stop'; leave out '2>'"
+        why = needs_edit(
+            "in Windows PowerShell, redirected error output stops the script when $ErrorActionPreference is 'Stop'",
+            "remove the '2>' redirection",
+        )
         shell.pass_over(stage.call.line, stage.call.text, why)
 
 

@@ -97,7 +97,7 @@ def _key(shell: Shell, stage: Stage, path: Any) -> KeyPath | None:
     if "Destination" in given and ((goal := key_of(shell, given["Destination"])) is None or has_wildcards(goal)):
         names.append("Destination")
     if names:
-        raise Unclear(Unknown(f"depends on this -{names[0]} of {stage.does}, which is not modelled for registry keys"))
+        raise Unclear(Unknown(f"depends on {stage.does} -{names[0]}, which is not supported for registry keys"))
     return key
 
 
@@ -111,7 +111,7 @@ def _undescribed(shell: Shell, stage: Stage, key: KeyPath) -> None:
     if _reads(stage):
         shell.frames.append(Then("write", [[unknown], stage.out]))
     elif not what_if(stage):
-        shell.pass_over(stage.call.line, stage.call.text, prefixed("what it does", unknown.why))
+        shell.pass_over(stage.call.line, stage.call.text, prefixed("its effect", unknown.why))
 
 
 def _wildcard_then(shell: Shell, stage: Stage, pattern: KeyPath, then: str) -> None:
@@ -170,7 +170,7 @@ def _changed_then(shell: Shell, stage: Stage, key: KeyPath, missing: tuple[str, 
     if missing and shell.answer is not None and shell.answer.error == machine.NOT_THERE:
         shell.complain(Trouble(*missing), stage.action, shown=True)
         return
-    why = f"depends on -PassThru of {stage.does} on HKLM:\\{key}, which is not modelled"
+    why = f"depends on the output of {stage.does} -PassThru for HKLM:\\{key}, which is not simulated"
     complain_of_answer(shell, stage, Unknown(why) if stage.given.get("PassThru") else None)
 
 
@@ -180,13 +180,13 @@ def _set_property(shell: Shell, stage: Stage, item: Any) -> None:
         source = given.get("InputObject", None if item is NOTHING else item)
         if not isinstance(source, Thing):
             kind = "System.Management.Automation.ParameterBindingException"
-            raise Trouble("MissingMandatoryParameter", "Set-ItemProperty needs -Name and -Value.", kind)
+            raise Trouble("MissingMandatoryParameter", "Set-ItemProperty requires -Name and -Value.", kind)
         if source is item and (source.has("Name") or source.has("Path")):
-            raise Unclear(Unknown("depends on parameters that are bound by property name, which is not modelled"))
+            raise Unclear(Unknown("depends on binding pipeline input by property name, which is not supported"))
         stage.kept = [source]
     elif "Value" not in given:
         kind = "System.Management.Automation.ParameterBindingException"
-        raise Trouble("MissingMandatoryParameter", "Set-ItemProperty needs -Value.", kind)
+        raise Trouble("MissingMandatoryParameter", "Set-ItemProperty requires -Value.", kind)
     elif isinstance(given["Name"], list):
         kind = "System.Management.Automation.ParameterBindingException"
         raise Trouble(
@@ -200,7 +200,7 @@ def _set_property(shell: Shell, stage: Stage, item: Any) -> None:
 def _new_property(shell: Shell, stage: Stage, item: Any) -> None:
     if "Name" not in stage.given:
         kind = "System.Management.Automation.ParameterBindingException"
-        raise Trouble("MissingMandatoryParameter", "New-ItemProperty needs -Name.", kind)
+        raise Trouble("MissingMandatoryParameter", "New-ItemProperty requires -Name.", kind)
     _at_keys(shell, stage, item, "set property")
 
 
@@ -338,7 +338,7 @@ def _children(shell: Shell, stage: Stage, item: Any) -> None:
         elif wildcards.is_pattern(stage, path, key):
             look(shell, wildcards.query(key, recurse=recurse), "matching children", [stage, key])
         elif "Include" in stage.given and not recurse:
-            raise Unclear(Unknown("depends on -Include without -Recurse or a wildcard, which is not modelled"))
+            raise Unclear(Unknown("depends on -Include without -Recurse or a wildcard, which is not supported"))
         else:
             look(shell, QueryKey(target(key), recurse=recurse, listing=Listing.CHILDREN), "children", [stage, key])
 
@@ -360,7 +360,7 @@ def _matching_children_then(shell: Shell, stage: Stage, pattern: KeyPath) -> Non
         _list(shell, stage, found, len(pattern) - 1, more)
         return
     if not found:  # PowerShell then searches for the last name at every depth
-        raise Unclear(Unknown("depends on -Recurse with a wildcard that matches no key, which is not modelled"))
+        raise Unclear(Unknown("depends on -Recurse with a wildcard that matches no key, which is not supported"))
     tops = [KeyPath.parse(thing.properties["Path"]) for thing in found]
     keys = ((KeyPath.parse(thing.properties["Path"]), thing) for thing in shell.answer.things)
     inside = [thing for key, thing in keys if len(key) > len(pattern) and any(top.covers(key) for top in tops)]
@@ -382,7 +382,7 @@ def _test_path(shell: Shell, stage: Stage, item: Any) -> None:
     kind = text_of(stage.given.get("PathType", "Any")).lower()
     kinds = [name for number, name in enumerate(_PATH_TYPES) if name.startswith(kind) or kind == str(number)]
     if len(kinds) != 1:
-        raise Unclear(Unknown("depends on this -PathType of Test-Path, which is not modelled"))
+        raise Unclear(Unknown("depends on the -PathType value passed to Test-Path, which is not supported"))
     for path in reversed(paths_of(stage, item)):
         if path is None or text_of(path) == "":
             raise Trouble(
@@ -478,7 +478,7 @@ def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: machine.Thing
         shell.complain(missing, stage.action)
         return
     if not key.names and stage.does in ("Rename-Item", "Copy-Item", "Move-Item"):
-        raise Unclear(Unknown("depends on HKLM:\\ itself as the item, which is not modelled"))
+        raise Unclear(Unknown("depends on renaming, copying or moving HKLM:\\ itself, which is not supported"))
     given, at = stage.given, target(key)
     request: Request | None = None
     match stage.does:

@@ -68,7 +68,7 @@ class Reader(Declarations):
                 raise self.problem(TOO_DEEP, part[1])
         self.breaks()
         if self.at < len(self.text):
-            raise self.problem(f"{self.text[self.at]!r} closes nothing")
+            raise self.problem(f"unmatched {self.text[self.at]!r}")
         return script
 
     # --- scripts and blocks
@@ -111,7 +111,7 @@ class Reader(Declarations):
         start = self.at
         statements = self.statements()
         if not self.takes("}"):
-            raise self.problem("this block is never closed with '}'", start - 1)
+            raise self.problem("missing closing '}'", start - 1)
         self.depth -= 1
         return statements
 
@@ -126,7 +126,7 @@ class Reader(Declarations):
             self.blank()
             if self.at < len(self.text) and self.text[self.at] not in "\r\n;})#" and found[-1][0] not in _CLOSED:
                 raise self.problem(
-                    f"{self.text[self.at : self.at + 20].split()[0]!r} does not go on from what stands before it"
+                    f"unexpected {self.text[self.at : self.at + 20].split()[0]!r} after the end of a statement"
                 )
 
     # --- statements
@@ -191,7 +191,7 @@ class Reader(Declarations):
         self.breaks()
         end = self.word()
         if end not in ("while", "until"):
-            raise self.problem("'do { ... }' goes on with 'while (...)' or 'until (...)'")
+            raise self.problem("expected 'while (...)' or 'until (...)' after 'do { ... }'")
         self.at += len(end)
         back = self._condition(end)
         return "do", begin, label, body, back, end == "until"
@@ -214,7 +214,7 @@ class Reader(Declarations):
             self.breaks()
             parts.append(part)
             if closing == ";" and not self.takes(";") and not self.sees(")") and "\n" not in self.text[end : self.at]:
-                raise self.problem("'for (...; ...; ...)' has semicolons between its parts")
+                raise self.problem("expected ';' between the parts of 'for (...; ...; ...)'")
         self.needs(")", word)
         self.breaks()
         return "for", begin, label, *parts, self.block(word)
@@ -231,11 +231,11 @@ class Reader(Declarations):
         self.breaks()
         name = VARIABLE.match(self.text, self.at)
         if name is None:
-            raise self.problem("'foreach ($each in ...)' names a variable first")
+            raise self.problem("expected a variable after 'foreach (', as in 'foreach ($item in ...)'")
         self.at = name.end()
         self.breaks()
         if self.word() != "in":
-            raise self.problem("'foreach ($each in ...)' has 'in' after the variable")
+            raise self.problem("expected 'in' after the variable, as in 'foreach ($item in ...)'")
         self.at += 2
         self.breaks()
         over = self.chain()
@@ -259,14 +259,14 @@ class Reader(Declarations):
             if self.takes("}"):
                 return "switch", begin, label, frozenset(flags), over, clauses
             if self.at >= len(self.text):
-                raise self.problem("this switch is never closed with '}'", begin)
+                raise self.problem("missing closing '}' for this switch", begin)
             if self.word() == "default" and re.match(r"default(?:\s|#[^\n]*\n)*\{", self.text[self.at :], re.I):
                 self.at += len("default")
                 test = None
             else:
                 test = self._one_argument()
             self.breaks()
-            clauses.append((test, self.block("a clause of switch")))
+            clauses.append((test, self.block("a switch clause")))
 
     def _lines_of(self, word: str) -> Node:
         """`switch -File PATH` goes over the lines of a file, as Get-Content reads them."""
@@ -294,7 +294,7 @@ class Reader(Declarations):
         self.breaks()
         name = re.compile(r"[^\s(){};|&,]+").match(self.text, self.at)
         if name is None:
-            raise self.problem(f"a {word} has a name; '{word} Restart-Role {{ ... }}' would be one")
+            raise self.problem(f"expected a name after '{word}', as in '{word} Restart-Role {{ ... }}'")
         self.at = name.end()
         self.breaks()
         given = self.parameters() if self.sees("(") else []
@@ -304,9 +304,9 @@ class Reader(Declarations):
         kind, at, params, named, body, bound = self.script(self.at)
         self.within = around
         if given and params:
-            raise self.problem(f"the parameters of {name[0]} stand behind its name or in 'param(...)', not in both", at)
+            raise self.problem(f"declare the parameters of {name[0]} after its name or in 'param(...)', not both", at)
         if not self.takes("}"):
-            raise self.problem(f"this {word} is never closed with '}}'", begin)
+            raise self.problem(f"missing closing '}}' for this {word}", begin)
         if word == "filter" and body:
             named, body = {"process": body}, []
         if word in ("configuration", "workflow"):
@@ -343,7 +343,7 @@ class Reader(Declarations):
                 self.at = back
                 break
         if not catches and final is None:
-            raise self.problem("'try { ... }' goes on with 'catch { ... }' or 'finally { ... }'")
+            raise self.problem("expected 'catch { ... }' or 'finally { ... }' after 'try { ... }'")
         return "try", begin, body, catches, final
 
     def _trap(self, begin: int, _: str | None, word: str) -> Node:
@@ -428,14 +428,16 @@ class Reader(Declarations):
             if not self.sees("|"):
                 self.breaks()
                 if self.sees("|") and not self.sees("||"):
-                    self.is_newer("a line that begins with '|'")
+                    self.is_newer("a line that starts with '|'")
             if not self.sees("|") or self.sees("||"):
                 self.at = back
                 break
             self.at += 1
             self.breaks()
             if self._is_expression() and not self.sees("@"):
-                raise self.problem("a value stands at the beginning of a pipeline; behind '|' there is a command")
+                raise self.problem(
+                    "expected a command after '|'; an expression is allowed only at the start of a pipeline"
+                )
             elements.append(self.command())
         if self.to_file is not None:
             elements.append(self.to_file)
@@ -467,7 +469,7 @@ class Reader(Declarations):
             return value
         value = as_target(value)
         if not _holds(value):
-            raise self.problem("nothing can be assigned to this", begin)
+            raise self.problem("invalid assignment; the left side must be a variable, property or index", begin)
         self.at = assigned.end()
         self.breaks()
         return "assign", begin, value, re.sub(f"[{DASH}]", "-", assigned[0][:-1]), self.statement()
@@ -516,7 +518,9 @@ class Reader(Declarations):
         if "&" in redirected[0]:
             return
         if redirected[0] == "<":
-            raise self.problem("PowerShell reads no file with '<'; 'Get-Content FILE |' does", redirected.start())
+            raise self.problem(
+                "PowerShell does not support '<' redirection; use 'Get-Content FILE |'", redirected.start()
+            )
         self.blank()
         begin = self.at
         file = self.argument()
@@ -618,10 +622,10 @@ class Reader(Declarations):
 
     def _word(self, begin: int, parts: list[Any]) -> Node:
         if self.text.startswith("<#", begin):
-            raise self.problem("this comment is never closed with '#>'", begin)
+            raise self.problem("missing closing '#>' for this comment", begin)
         if self.at == begin:
-            found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the text"
-            raise self.problem(f"{found} stands where a command or its argument would")
+            found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the script"
+            raise self.problem(f"expected a command or an argument, found {found}")
         return joined(begin, parts)
 
 

@@ -20,6 +20,7 @@ from failsim.shells.powershell.parameters import bind_parameters
 from failsim.shells.powershell.programs import pass_over
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Block, Thing, Trouble, Unknown, each, text_of
+from failsim.shells.reasons import needs_edit
 from failsim.shells.windows import BITS_32
 
 SESSION = "System.Management.Automation.Runspaces.PSSession"
@@ -70,7 +71,7 @@ def _close(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _import(shell: Shell, stage: Stage, _: Any) -> None:
-    why = "which commands run on the other machine from here on is not followed; 'Invoke-Command' is"
+    why = needs_edit("importing commands from a remote session is not supported", "run them with Invoke-Command")
     pass_over(shell, stage.call.text, why, stage.call.line)
 
 
@@ -82,7 +83,7 @@ def _is_other_endpoint(shell: Shell, stage: Stage) -> bool:
     name = text_of(stage.given.get("ConfigurationName"))
     if _DEFAULT_ENDPOINT.fullmatch(name):
         return False
-    why = BITS_32 if name.endswith("32") else f"the session configuration {name} is not modelled"
+    why = BITS_32 if name.endswith("32") else f"the session configuration {name} is not supported"
     pass_over(shell, stage.call.text, why, stage.call.line)
     return True
 
@@ -98,9 +99,9 @@ def invoke(shell: Shell, stage: Stage, item: Any) -> None:
     somewhere = "ComputerName" in stage.given or "Session" in stage.given
     if not isinstance(block, Block) or (somewhere and not machines):
         what = (
-            "the name of the machine is empty, so it runs nowhere"
+            "the computer name or session passed to Invoke-Command is empty"
             if isinstance(block, Block)
-            else "the script that it runs is not followed"
+            else "Invoke-Command has no script block or script file that failsim can read"
         )
         pass_over(shell, stage.call.text, what, stage.call.line)
         return
@@ -111,7 +112,7 @@ def invoke(shell: Shell, stage: Stage, item: Any) -> None:
     if _is_other_endpoint(shell, stage):
         return
     if item is not NOTHING:
-        why = "what is piped to another machine is not followed; -ArgumentList is"
+        why = needs_edit("piping input to a remote computer is not supported", "pass the input with -ArgumentList")
         pass_over(shell, stage.call.text, why, stage.call.line)
         return
     if stage.given.get("AsJob"):
@@ -134,8 +135,10 @@ def enter(shell: Shell, stage: Stage, item: Any) -> None:
 
     if doubt.next_change(shell, stage.call.line) is not None:
         there = next((name for name, _ in _machines(stage.given)), text_of(item) if item is not NOTHING else "NODE")
-        right = f"'Invoke-Command {there} {{ ... }}' would run them there"
-        why = f"in a script the lines below it run on {shell.here} all the same; {right}"
+        fix = f"put them in 'Invoke-Command {there} {{ ... }}'"
+        why = needs_edit(
+            f"Enter-PSSession is for interactive use; the next lines of a script still run on {shell.here}", fix
+        )
         pass_over(shell, stage.call.text, why, stage.call.line)
 
 
@@ -145,7 +148,7 @@ def test(shell: Shell, stage: Stage, item: Any) -> None:
     for name in reversed(named):
         node = node_of(shell, text_of(name))
         if node is None:
-            shell.write([Unknown(f"depends on whether {text_of(name)} answers, which is not known here")], stage.out)
+            shell.write([Unknown(f"depends on whether {text_of(name)} is reachable, which is unknown")], stage.out)
         else:
             shell.frames.append(Then("tested node", [stage, node], _reach(node)))
 
@@ -157,7 +160,10 @@ _OPEN_PORTS = ("", "135", "445", "5985")
 def _tested_then(shell: Shell, stage: Stage, node: str) -> None:
     answers = shell.answer is None or not shell.answer.error
     if answers and text_of(stage.given.get("Port")) not in _OPEN_PORTS:
-        shell.write([Unknown(f"depends on whether port {text_of(stage.given['Port'])} of {node} is open")], stage.out)
+        shell.write(
+            [Unknown(f"depends on whether port {text_of(stage.given['Port'])} is open on {node}, which is unknown")],
+            stage.out,
+        )
     elif stage.given.get("Quiet") or text_of(stage.given.get("InformationLevel")).lower().startswith("q"):
         shell.write([answers], stage.out)
     elif answers or stage.does == "Test-NetConnection":
@@ -198,7 +204,7 @@ def _remote_then(shell: Shell, stage: Stage, block: Block, given: list[Any], nod
         return
     process = Process() if number is None else shell.processes.setdefault(number, Process())
     if process.closed:
-        pass_over(shell, stage.call.text, "its session has been closed", stage.call.line)
+        pass_over(shell, stage.call.text, "the remote session is already closed", stage.call.line)
         return
     scope = process.scope
     anew = {parameter.name.lower() for parameter in block.code.parameters}
@@ -226,7 +232,9 @@ def _error_then(shell: Shell, record: Thing) -> None:
         next(pipe for pipe in reversed(shell.frames[:at]) if type(pipe) is Pipe).well = False
         if frame.open[0][4] in ("stop", "1"):
             shell.frames[at:] = [Then("throw", [record])]
-            doubt.leave_behind(shell, frame, "an error above it stops Invoke-Command, and it may have run by then")
+            doubt.leave_behind(
+                shell, frame, "an earlier error stops Invoke-Command, so this command may or may not run"
+            )
 
 
 CMDLETS = (

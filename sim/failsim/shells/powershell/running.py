@@ -16,7 +16,7 @@ from failsim.shells.powershell.operators import TooMuch
 from failsim.shells.powershell.state import Left, Over, Shell
 from failsim.shells.powershell.steps import STEPS
 from failsim.shells.powershell.values import NOTHING, Trouble, Unclear, Unknown
-from failsim.shells.reasons import prefixed, stopped
+from failsim.shells.reasons import needs_edit, prefixed, stopped
 from msgspec.structs import replace
 
 MOST_STEPS = 400_000
@@ -26,32 +26,47 @@ MOST_ASKS = 5_000
 """So often may it ask."""
 
 UNKNOWN = {
-    "MethodNotFound": "what that method does is not followed",
-    "InvokeMethodOnNull": "what has that method is not known here",
-    "NullPath": "its path is empty; a block that runs elsewhere knows only $using:NAME and what it is given",
-    "NoKeysPath": "that path is no key for PowerShell; HKLM:\\... would be",
-    "TypeNotFound": "that type is not modelled",
+    "MethodNotFound": "the operation is not supported: {}",
+    "InvokeMethodOnNull": "a method is called on $null, or on an object that failsim does not simulate",
+    "NullPath": "the path is $null",
+    "NoKeysPath": "PowerShell treats the path as a file path, not as a registry key",
+    "TypeNotFound": "the type is not supported: {}",
     **dict.fromkeys(
-        ("NamedParameterNotFound", "PositionalParameterNotFound", "AmbiguousParameter"), "not with these parameters"
+        ("NamedParameterNotFound", "PositionalParameterNotFound", "AmbiguousParameter"),
+        "a parameter is invalid or not supported: {}",
     ),
-    "MissingMandatoryParameter": "a parameter has no value",
-    "CommandNotFoundException": "that function is not known there: it is defined further down, or on another machine",
+    "MissingMandatoryParameter": "a mandatory parameter has no value: {}",
     **dict.fromkeys(
-        ("ParameterArgumentValidationError", "ParameterArgumentTransformationError"), "it refuses what it is given"
+        ("ParameterArgumentValidationError", "ParameterArgumentTransformationError"), "an argument is invalid: {}"
     ),
-    **dict.fromkeys(("Refused", "NotFollowed"), ""),  # their texts say it
-    "VariableNotWritable": "that variable is read-only; give it another name",
-    "VariableIsUndefined": "Set-StrictMode refuses a variable that is not set",
-    "PropertyNotFoundStrict": "Set-StrictMode refuses a property that is not there",
-    "KeyNotWritable": "the key is not open for writing; OpenSubKey(NAME, $true) gives one that is",
+    **dict.fromkeys(("CommandNotFoundException", "VariableNotWritable", "Refused", "NotFollowed"), "{}"),
+    **dict.fromkeys(("VariableIsUndefined", "PropertyNotFoundStrict"), "Set-StrictMode raises an error: {}"),
+    "KeyNotWritable": "the registry key was opened as read-only",
 }
-"""Errors that no script means to meet, or meets only here: what it would have done there is not known."""
+"""Errors that no script means to meet, or meets only here: what it would have done there is not known.
+
+`{}` is replaced by the error's text.
+"""
+
+_FIXES = {
+    "NullPath": "check that its variable is set; in a remote script block, use $using:NAME or -ArgumentList",
+    "NoKeysPath": "start the path with HKLM:\\ (including the colon)",
+    "CommandNotFoundException": "define the function before the call, in the same session",
+    "VariableNotWritable": "use another variable name",
+    "KeyNotWritable": "open it with OpenSubKey(NAME, $true)",
+}
 
 _EDITS = re.compile(
     r"\b(?:(?:Set|New|Remove|Rename|Clear)-ItemProperty|sp|reg(?:\.exe)?\s+(?:add|delete|import))\s|\bSetValue\(",
     re.IGNORECASE,
 )
 """Commands whose errors are events of the history, as stored runs have them. The account decides the result."""
+
+
+def _reason(trouble: Trouble) -> str:
+    """Why a command that raised this error is inconclusive."""
+    why = trouble.why or UNKNOWN.get(trouble.name, "{}").format(trouble.text)
+    return needs_edit(why, _FIXES[trouble.name]) if trouble.name in _FIXES else why
 
 
 class Running(Shell):
@@ -67,7 +82,7 @@ class Running(Shell):
         self.answer, self.wanted = answer, None
         self.asks += 1
         if self.asks > MOST_ASKS and not self.over.accounted:
-            self._give_up(f"it does not come to an end: it has typed {MOST_ASKS:,} commands")
+            self._give_up(f"the script did not finish within {MOST_ASKS:,} commands and waits")
         steps = 0
         while self.wanted is None:
             if not self.frames:
@@ -75,9 +90,7 @@ class Running(Shell):
             steps += 1
             if steps > MOST_STEPS:
                 steps = 0
-                self._give_up(
-                    f"it does not come to an end: line {self.line()} is repeated without anything that changes it"
-                )
+                self._give_up(f"the script appears to loop forever at line {self.line()}")
                 continue
             try:
                 try:
@@ -89,7 +102,7 @@ class Running(Shell):
             except Left:
                 pass
             except (TooMuch, MemoryError, OverflowError, RecursionError):
-                self._give_up(f"line {self.line()} makes something larger than any procedure needs")
+                self._give_up(f"line {self.line()} exceeds failsim's limit on data size or nesting")
             except Over as over:
                 self._end(*over.args)
         return self._located(self.wanted) if isinstance(self.wanted, Enter | PassOver) else self.wanted
@@ -119,7 +132,7 @@ class Running(Shell):
 
     def _give_up(self, why: str) -> None:
         """The script exceeds a limit of the interpreter, so what it does in the end is not known."""
-        self.notes = (Note(Entry(Status.UNRESOLVED, self.location(), "the script", why, "shorten or bound its loops")),)
+        self.notes = (Note(Entry(Status.UNRESOLVED, self.location(), "the script", why, "add a limit to its loops")),)
         self._end(1, why)
 
     def _end(self, status: int, why: str = "", line: int = 0, script: Run | None = None) -> None:
@@ -169,7 +182,7 @@ class Running(Shell):
             self.leave(("error", self.record(trouble), False))
             return
         text = self._typed() or edit or f"line {self.line()}"
-        told = PassOver(self.line(), text, UNKNOWN.get(trouble.name) or trouble.text)
+        told = PassOver(self.line(), text, _reason(trouble))
         self.frames.append(Then("fail", [trouble.name, trouble.text, trouble.kind], told))
 
     def _given_up(self) -> list[str]:
@@ -182,7 +195,7 @@ class Running(Shell):
 
     def _meet_unclear(self, unknown: Unknown) -> None:
         """A command is to begin, or the script to jump, by something that is not known."""
-        why = prefixed("what it does", unknown.why)
+        why = prefixed("its effect", unknown.why)
         top = len(self.frames) - 1
         self.pass_over(self.line(), self._typed() or self._assignment() or f"line {self.line()}", why)
         if type(self.frames[top]) is Pipe:  # also if the line has been reported before

@@ -32,6 +32,7 @@ from failsim.shells.powershell.values import (
     text_of,
     truth,
 )
+from failsim.shells.reasons import needs_edit
 from failsim.shells.surroundings import CONFIRMS
 
 # --- saying, looking, waiting -------------------------------------------------------------------------------
@@ -109,14 +110,16 @@ def _merge(shell: Shell, stage: Stage, _: Any = None) -> None:
     stages = (one for frame in reversed(shell.frames) if type(frame) is Pipe for one in reversed(frame.stages))
     into = next((one for one in stages if one.call is not None and merges.search(one.call.text)), None)
     if into is not None:
-        shell.write([Unknown(f"depends on redirected output of {stage.does}, which is not modelled")], into.out)
+        shell.write([Unknown(f"depends on the redirected output of {stage.does}, which is not simulated")], into.out)
 
 
 def _write_warning(shell: Shell, stage: Stage, _: Any) -> None:
     _merge(shell, stage)
     given = re.search(r"\s-(?:WarningAction|wa)\W+(\w+)", stage.call.text, re.IGNORECASE)
     if (given[1] if given else text_of(shell.variable("warningpreference"))).lower() == "stop":
-        shell.complain(Trouble("ActionPreferenceStop", "A warning stops the command."), "stop")
+        shell.complain(
+            Trouble("ActionPreferenceStop", "The command stopped because the warning action is set to Stop."), "stop"
+        )
 
 
 def _sleep(shell: Shell, stage: Stage, _: Any) -> None:
@@ -128,7 +131,7 @@ def _sleep(shell: Shell, stage: Stage, _: Any) -> None:
         elif value is not None:
             length += convert("double", value) * unit
     if length < 0 or length > 2**52:
-        raise Trouble("ParameterArgumentValidationError", "Start-Sleep takes no such time.", BINDING)
+        raise Trouble("ParameterArgumentValidationError", "The Start-Sleep duration is out of range.", BINDING)
     shell.frames.append(Then("nothing", [], Pause(round(length))))
 
 
@@ -187,7 +190,7 @@ def _span_then(shell: Shell, stage: Stage) -> None:
 def _random(shell: Shell, stage: Stage, _: Any) -> None:
     """Any of them."""
     items = each(stage.given["InputObject"]) if stage.given.get("InputObject") is not None else []
-    shell.write([Unknown("depends on chance", among=tuple(items))], stage.out)
+    shell.write([Unknown("depends on the result of Get-Random", among=tuple(items))], stage.out)
 
 
 def _read_host(shell: Shell, stage: Stage, _: Any) -> None:
@@ -197,18 +200,21 @@ def _read_host(shell: Shell, stage: Stage, _: Any) -> None:
         shell.write([opaque.made("SecureString", [])], stage.out)
         return
     if not prompt and stage.out is not None:
-        shell.write([Unknown("depends on what the user types at Read-Host")], stage.out)
+        shell.write([Unknown("depends on the user's answer to Read-Host, which is unknown")], stage.out)
         return
     if stage.out is not None and not CONFIRMS.search(prompt):
-        why = "it asks for what only whoever runs it knows; taken as empty"
+        why = needs_edit(
+            "Read-Host prompts the user, and the answer is unknown",
+            "replace the prompt with a parameter, and pass its value after '--'",
+        )
         programs.pass_over(shell, stage.call.text, why, stage.call.line)
         shell.write([""], stage.out)
         return
     if stage.out is not None:
-        shell.guess = f"the answer to Read-Host on {stage.call.location} is 'Y'"
+        shell.guess = f"the user answers 'Y' to Read-Host on {stage.call.location}"
     shell.write(["Y"], stage.out)
     if stage.out is not None:
-        entry = Entry(Status.ASSUMED, stage.call.location, stage.call.text, "the user is assumed to answer 'Y'")
+        entry = Entry(Status.ASSUMED, stage.call.location, stage.call.text, "the user answers 'Y'")
         shell.frames.append(Then("nothing", [], Note(entry)))
 
 

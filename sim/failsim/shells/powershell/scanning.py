@@ -57,7 +57,7 @@ CLOSES = re.compile(rf"\r?\n[{SINGLE}]@"), re.compile(rf"\r?\n[{DOUBLE}]@")
 """How texts of several lines end: one as it is written, and one with variables."""
 _VERBATIM = re.compile(f"((?:[^{SINGLE}]+|[{SINGLE}]{{2}})*+)[{SINGLE}]")
 _ORDINARY = re.compile(f"[^{DOUBLE}`$\r\n]+")
-NEVER_CLOSED = "this text is never closed; its quote and '@' stand at the beginning of a line"
+NEVER_CLOSED = "unterminated here-string; the closing quote and '@' must be at the start of a line"
 DEEPEST = 80
 """The limit for the nesting of blocks, pipelines and operands. A pair of brackets usually counts twice."""
 HIGHEST = 200
@@ -115,8 +115,9 @@ class Scanner:
 
     def needs(self, text: str, of: str) -> None:
         if not self.takes(text):
-            found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the text"
-            raise self.problem(f"{of} needs {text!r} here, and there is {found}")
+            found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the script"
+            where = f"the '{of}' statement" if of.isalpha() else of
+            raise self.problem(f"expected {text!r} in {where}, found {found}")
 
     def follows(self, text: str, length: int) -> bool:
         """Whether `text` comes after the next `length` characters and any white space or comments."""
@@ -143,9 +144,9 @@ class Scanner:
             if not depth:
                 name = re.sub(r"\s", "", self.text[start + 1 : self.at - 1])
                 if not re.fullmatch(r"[\w.+`,\[\]]+(?:,\w+=[\w.-]+)*", name):
-                    raise self.problem(f"[{name}] is no type", start)
+                    raise self.problem(f"invalid type name [{name}]", start)
                 return self.kinds.get(name.lower(), name)
-        raise self.problem("this bracket is never closed", start)
+        raise self.problem("missing closing ']'", start)
 
     def number(self) -> Node:
         found = NUMBER.match(self.text, self.at)
@@ -156,7 +157,7 @@ class Scanner:
             return "number", begin, ("hex", int(found["hex"], 16), unit, kind), found[0]
         real = found["real"]
         if len(real) > 60:
-            raise self.problem("a number of more than 60 digits", begin)
+            raise self.problem("numbers with more than 60 digits are not supported", begin)
         whole = real.isdecimal()
         return "number", begin, ("whole" if whole else "real", real, unit, kind), found[0]
 
@@ -167,12 +168,12 @@ class Scanner:
             return self._lines(begin, here)
         char = self.text[self.at]
         if char == "@":
-            raise self.problem("'@' begins '@( )', '@{ }' or a text of several lines; here is none of them")
+            raise self.problem("unexpected '@'; expected '@( )', '@{ }' or a here-string")
         self.at += 1
         if char in SINGLE:
             found = _VERBATIM.match(self.text, self.at)
             if found is None:
-                raise self.problem("this quote (') is never closed", begin)
+                raise self.problem("missing closing quote (')", begin)
             self.at = found.end()
             return "const", begin, re.sub(f"([{SINGLE}])[{SINGLE}]", r"\1", found[1])
         return joined(begin, self._expandable(begin))
@@ -217,7 +218,7 @@ class Scanner:
                 start, self.at = self.at, self.at + 1
                 self.skip(_ORDINARY)
                 text.append(self.text[start : self.at])
-        raise self.problem('this quote (") is never closed' if closes is None else NEVER_CLOSED, begin)
+        raise self.problem('missing closing quote (")' if closes is None else NEVER_CLOSED, begin)
 
     def _escaped(self) -> str:
         r"""What a backtick and the character behind it stand for."""

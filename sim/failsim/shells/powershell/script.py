@@ -13,6 +13,7 @@ from failsim.shells.powershell.reading import Reader, version_of
 from failsim.shells.powershell.running import Running
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Unknown, text_of
+from failsim.shells.reasons import needs_edit
 from failsim.shells.surroundings import Surroundings
 
 
@@ -98,7 +99,9 @@ def script(text: str, surroundings: Surroundings, *, collects: bool = False) -> 
     launch(shell)
     if reader.newer is not None and version_of(text) < 7:
         line = compiler.line(reader.newer[1])
-        told = PassOver(line, text.split("\n")[line - 1].strip(), _NEWER.format(reader.newer[0]))
+        told = PassOver(
+            line, text.split("\n")[line - 1].strip(), needs_edit(_NEWER.format(reader.newer[0]), _REQUIRE_7)
+        )
         shell.frames.append(Then("nothing", [], told))
     return Script(shell)
 
@@ -110,7 +113,5 @@ def changes(text: str, surroundings: Surroundings) -> list[tuple[int, str]]:
     return sorted(found.changes)
 
 
-_NEWER = (
-    "{} is known from PowerShell 7 on, and Windows PowerShell 5.1 runs nothing of such a script; "
-    "'#requires -Version 7' at its top would say where it runs"
-)
+_NEWER = "{} requires PowerShell 7; Windows PowerShell 5.1 would reject the whole script"
+_REQUIRE_7 = "if the script runs in PowerShell 7, add '#requires -Version 7' at the top"

@@ -18,6 +18,7 @@ from failsim.shells.powershell.binding import BINDING, cmdlet
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Thing, Trouble, Unknown, each, text_of
+from failsim.shells.reasons import needs_edit
 from msgspec import Struct
 
 CMDLETS = (
@@ -47,7 +48,7 @@ def _selected(shell: Shell, stage: Stage, item: Any) -> list[_Selected]:
     given = next((stage.given[name] for name in ("Name", "DisplayName", "InputObject") if name in stage.given), item)
     named = each(default if given is NOTHING else given)
     if not named or not all(map(text_of, named)):
-        raise Trouble("ParameterArgumentValidationError", f"{stage.does} needs the name of a service.", BINDING)
+        raise Trouble("ParameterArgumentValidationError", f"{stage.does} requires a service name.", BINDING)
     return [_resolved(shell, one, display=display) for one in named]
 
 
@@ -69,11 +70,14 @@ def _is_settled(shell: Shell, stage: Stage, selected: _Selected) -> bool:
     """Whether a change of these services can be modelled. Otherwise, or if there may be more, it is unresolved."""
     line, text = stage.call.line, stage.call.text
     if selected.doubt:
-        shell.pass_over(line, text, f"{show(selected.name)} may be a service of the cluster: {selected.doubt}")
+        shell.pass_over(line, text, f"service {show(selected.name)} may affect the cluster: {selected.doubt}")
     elif not selected.services:
         stage.harmless = True
     elif shell.disks.machine(selected.machine or ".", shell.here) != shell.here:
-        why = f"a service of another machine is not followed so; 'Invoke-Command {selected.machine} {{ ... }}' is"
+        why = needs_edit(
+            f"{stage.does} is not supported for a service on another computer",
+            f"use 'Invoke-Command {selected.machine} {{ ... }}'",
+        )
         shell.pass_over(line, text, why)
         return False
     return bool(selected.services)
@@ -86,7 +90,7 @@ def _change(shell: Shell, stage: Stage, item: Any) -> None:
             _write(shell, stage, selected, selected.machine or ".")
         for service in reversed(selected.services) if _is_settled(shell, stage, selected) else ():
             if stage.given.get("NoWait") and service.lower() in CLUSTER_SERVICE:
-                shell.pass_over(stage.call.line, stage.call.text, "-NoWait is not modelled for the cluster service")
+                shell.pass_over(stage.call.line, stage.call.text, "-NoWait is not supported for the cluster service")
             clusters.change(shell, stage, {"Name": service}, writes=False)
 
 
@@ -100,7 +104,7 @@ def _set(shell: Shell, stage: Stage, item: Any) -> None:
     for selected in reversed(_selected(shell, stage, item)):
         elsewhere = shell.disks.machine(selected.machine or ".", shell.here) != shell.here
         if has_wildcards(selected.name) or elsewhere or (status and status not in _VERBS):
-            why = "only one named service of this node, and the status Running or Stopped, are modelled"
+            why = "Set-Service is supported only for one named local service, with -Status Running or Stopped"
             shell.pass_over(stage.call.line, stage.call.text, why)
             continue
         if status and _is_settled(shell, stage, selected):
@@ -120,9 +124,9 @@ def _write(shell: Shell, stage: Stage, selected: _Selected, machine: str) -> Non
     """Write the services as they are on a machine. Only those of the cluster are known."""
     node, pattern = shell.disks.machine(machine, shell.here), has_wildcards(selected.name)
     if node is None or pattern or not selected.services:
-        why = f"depends on the service {selected.name}, which is none of the cluster's"
+        why = f"depends on the service {selected.name}, which is not a clustered service and is not simulated"
         if selected.doubt:
-            why = f"depends on the service {selected.name}, and {selected.doubt}"
+            why = f"depends on the service {selected.name}, whose state is unknown: {selected.doubt}"
         one = (None, _thing(selected.name, Unknown(why), "." if node == shell.here else machine))
         shell.frames.append(Then("write", [[Unknown(why, among=() if pattern else one)], stage.out]))
     for service in reversed(selected.services) if node is not None else ():

@@ -14,7 +14,7 @@ from failsim.shells.powershell.frames import Stage
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Table, Thing, Unknown, collected, each, text_of
 
-_LAYOUT = "depends on how an object is shown as text, which is not modelled; ask for its property"
+_LAYOUT = "depends on how PowerShell formats an object as text, which is not simulated; use a property instead"
 
 
 def shown(item: Any) -> Any:
@@ -43,7 +43,7 @@ def _keep(shell: Shell, stage: Stage, item: Any) -> None:
 
 def _grid(shell: Shell, stage: Stage) -> None:
     if _given(shell, stage, "passthru") or _given(shell, stage, "outputmode"):
-        shell.write([Unknown("depends on what the user selects in Out-GridView")], stage.out)
+        shell.write([Unknown("depends on the user's selection in Out-GridView, which is unknown")], stage.out)
 
 
 def _out_string(shell: Shell, stage: Stage) -> None:

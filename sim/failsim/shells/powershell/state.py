@@ -25,7 +25,7 @@ from failsim.shells.powershell.evidence import Cause, Evidence
 from failsim.shells.powershell.frames import Feed, Pipe, Process, Run, Scope, Stage, Then
 from failsim.shells.powershell.parameters import bind_parameters, converted
 from failsim.shells.powershell.values import NOTHING, Array, Assumed, Block, Thing, Trouble, Unknown
-from failsim.shells.reasons import Reason, stopped
+from failsim.shells.reasons import Reason, needs_edit, stopped
 from failsim.shells.surroundings import Surroundings
 from failsim.shells.windows import UNSET
 
@@ -127,12 +127,14 @@ class Shell:
 
     def _unless_guessed(self, why: str) -> Cause:
         """A guess may lead a script to its changes, but never past them: until the next change, no skip is known."""
-        return Cause(f"{why}, if {self.guess}" if self.guess else why, known=not self.guess)
+        return Cause(
+            f"{why}, but only under the assumption that {self.guess}" if self.guess else why, known=not self.guess
+        )
 
     def reads_time(self) -> None:
         """The script reads the time of day, which is a guess unless the scenario states it."""
         if not self.surroundings.knows_time:
-            self.guess = "the script starts at 00:00; 'starts_at' in the cluster file sets the time"
+            self.guess = "the script starts at 00:00 (set the time with 'starts_at' in the cluster file)"
 
     def miss(self, frame: Run, to: int, why: str) -> None:
         """Record that the steps up to `to` are not accounted for."""
@@ -290,7 +292,7 @@ class Shell:
         said = (
             ("Exception", thrown),
             ("FullyQualifiedErrorId", trouble.name),
-            ("TargetObject", Unknown("depends on the TargetObject of an error, which is not known here")),
+            ("TargetObject", Unknown("depends on the TargetObject of an error, which is unknown")),
             ("ScriptStackTrace", f"at line {self.line()}"),
             ("InvocationInfo", Thing("InvocationInfo", (("ScriptLineNumber", self.line()),), "")),
             ("CategoryInfo", Thing("ErrorCategoryInfo", (), "")),
@@ -363,7 +365,7 @@ class Shell:
         """Something is decided by what may be one thing alone: a variable that was forgotten on the way to a node."""
         space, _, name = unknown.about.partition(":")
         if space == "using":
-            why = f"it is empty on {self.here}, where this runs; '$using:{name}' has its value there"
+            why = needs_edit(f"${name} is not set in the remote session on {self.here}", f"write $using:{name}")
             self.pass_over(self.line(), f"${name}", why)
 
     def fault(self, well: Any = False) -> None:
@@ -410,27 +412,29 @@ class Shell:
             record = signal[1]
             self.tell(record, shown=True)
             where = signal[3] if len(signal) > 4 else line
-            raise Over(1, f"line {where} ends it: {values.text_of(record)}", last, script)
-        raise Over(0, "" if kind == "return" else f"line {line} ends it: '{kind}' is in no loop", line - 1)
+            raise Over(1, f"an error on line {where} stops the script: {values.text_of(record)}", last, script)
+        raise Over(0, "" if kind == "return" else f"'{kind}' outside a loop ends the script on line {line}", line - 1)
 
     def _cause(self, signal: Signal) -> Cause:
         """Why the statements that a jump leaves out do not run. It is known unless an error is involved."""
         kind, where = signal[0], self.location()
         if kind == "error":
-            return Cause(stopped(f"an error on {where} comes first: {values.text_of(signal[1])}"), known=False)
+            return Cause(stopped(f"it is skipped after an error on {where}: {values.text_of(signal[1])}"), known=False)
         if kind == "stop":
-            return Cause("Select-Object -First stops the command before it", known=False)
+            return Cause("Select-Object -First stops the pipeline before this command runs", known=False)
         if kind == "exit" and signal[1]:
             return Cause(stopped(f"{where} ends the script with exit code {signal[1]}"), known=False)
         error = self.variable("_")
         if kind in ("return", "exit") and self.errors and _is_reported(self.errors[0]):
             error = self.errors[0]
         if isinstance(error, Thing) and error.kind.endswith("ErrorRecord"):
-            return Cause(f"{where} has '{kind}' after an error: {values.text_of(error)}", known=False)
+            return Cause(
+                f"it is skipped by '{kind}' on {where}, which follows an error: {values.text_of(error)}", known=False
+            )
         opened = (each for frame in self.frames if type(frame) is Run for each in frame.open)
         if kind in ("break", "continue") and not any(_is_loop(each, signal[1]) for each in opened):
-            return Cause(f"{where} has '{kind}' outside a loop, which ends the script", known=False)
-        return self._unless_guessed(f"'{kind}' on {where} comes first")
+            return Cause(f"'{kind}' outside a loop ends the script on {where}", known=False)
+        return self._unless_guessed(f"'{kind}' on {where} skips it")
 
     def _ends_here(self, frame: Run) -> bool:
         """Whether this frame is the first one of a script that another one has called."""
@@ -519,7 +523,9 @@ class Shell:
         left = scope.root.variables.get(f"using:{plain}")
         if left is None or plain in ("_", "matches", "input", "args"):
             return None
-        why = f"depends on ${name}, which is empty on {self.here}: '$using:{name}' has its value there"
+        why = needs_edit(
+            f"depends on ${name}, which is not set in the remote session on {self.here}", f"write $using:{name}"
+        )
         return Unknown(why, among=(None,), about=f"using:{name}")
 
     def _environment(self, name: str) -> Any:
@@ -627,7 +633,7 @@ def _is_loop(opened: tuple[Any, ...], label: str | None) -> bool:
     return bool(opened[0] == "loop" and label in (None, opened[4][0]))
 
 
-_MIXED = "depends on how the script is started, as it sets both ${0} and $global:{0}; '$script:{0}' for both would not"
+_MIXED = "depends on how the script is started, because it sets both ${0} and $global:{0}; use $script:{0} for both"
 
 
 def _mixes(root: Scope, name: str, *, is_global: bool) -> bool:

@@ -39,7 +39,7 @@ from failsim.shells.windows import TEMP, TEMP_FILE
 
 def administrator() -> Thing:
     """Who runs a script: an administrator (assumed), as an identity and as what has its roles."""
-    name = Assumed("CONTOSO\\Administrator", "depends on who runs the script, which is not known here")
+    name = Assumed("CONTOSO\\Administrator", "depends on the account that runs the script, which is unknown")
     return Thing("System.Security.Principal.WindowsPrincipal", (("Name", name), ("IsAuthenticated", True)), name)
 
 
@@ -83,7 +83,7 @@ def static(of: Kind, name: str) -> Any:
     if (full.removeprefix("system."), low) == ("microsoft.win32.registry", "localmachine"):
         return members.base_key()
     found = enumerations.member(text_of(of), name)
-    return Unknown(f"depends on [{of.name}]::{name}, which is not known here") if found is None else found
+    return Unknown(f"depends on [{of.name}]::{name}, which is unknown") if found is None else found
 
 
 def static_call(of: Kind, name: str, given: list[Any]) -> Any:
@@ -156,7 +156,7 @@ def made(kind: str, given: list[Any]) -> Any:
         return administrator()
     if low in ("string", "system.string") and len(given) < 3 and not any(isinstance(each, list) for each in given):
         return text_of(given[0]) * (convert("int", given[1]) if len(given) > 1 else 1) if given else ""
-    raise Trouble("TypeNotFound", f"Cannot find type [{kind}]: nothing here makes one.")
+    raise Trouble("TypeNotFound", f"Cannot find type [{kind}].", why=f"creating a [{kind}] object is not supported")
 
 
 def _span_of(unit: int) -> Callable[[Any], Span]:

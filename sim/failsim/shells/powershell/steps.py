@@ -18,7 +18,7 @@ from failsim.shells.powershell.inventory import COMMAND
 from failsim.shells.powershell.parameters import fitting
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Array, Thing, Trouble, Unclear, Unknown, plain
-from failsim.shells.reasons import DESCRIBE_INPUT, Reason
+from failsim.shells.reasons import DESCRIBE_INPUT, Reason, needs_edit
 
 
 def _jump(shell: Shell, frame: Run, to: int, why: str = "") -> None:
@@ -68,7 +68,7 @@ def _section(shell: Shell, frame: Run, code: Code) -> None:
 
 
 def _unsupported(shell: Shell, _: Run, what: str, body: Doubt) -> None:
-    shell.evidence_of(body.source).miss(body.points, f"failsim does not run what is inside '{what}'")
+    shell.evidence_of(body.source).miss(body.points, f"code inside '{what}' is not analyzed")
 
 
 def _again(shell: Shell, frame: Run, to: int, until: bool, doubt: Doubt) -> None:
@@ -97,14 +97,14 @@ def _if_well(shell: Shell, frame: Run, to: int, doubt: Doubt) -> None:
 
 def _unless_given(shell: Shell, frame: Run, name: str, to: int) -> None:
     if name.lower() in frame.scope.variables:
-        shell.skip(frame, to, f"the parameter -{name} is given a value")
+        shell.skip(frame, to, f"-{name} has an argument, so its default value is not evaluated")
 
 
 def _ask_for(shell: Shell, frame: Run, name: str) -> None:
     """PowerShell asks whoever starts a script for what it must be given; a function has been refused before."""
     if frame.scope.variables.pop(f"*missing {name.lower()}", False):
-        text = "PowerShell asks for it, and only whoever runs the script knows it; taken as empty"
-        why = Reason(text, f"pass it after '--': -- -{name} VALUE")
+        text = f"mandatory parameter -{name} has no value"
+        why = Reason(text, f"add '-- -{name} VALUE' to the end of the failsim command")
         shell.frames.append(Then("nothing", [], PassOver(shell.line(), f"param(${name})", why)))
 
 
@@ -154,7 +154,8 @@ def _enumerate(shell: Shell, frame: Run, name: str, entries: bool, body: Doubt) 
     """A table or a list that is changed while a loop goes over it ends that loop with an error."""
     grows = isinstance(shell.variable(name), values.Table | values.Growing if entries else values.Growing)
     if grows and name.lower() in Survey(shell, frame.scope).of(body).sets:
-        shell.pass_over(shell.line(), f"${name}", "a loop ends where it changes what it goes over; @(...) makes a copy")
+        why = f"the loop modifies ${name} while enumerating it, which PowerShell does not allow"
+        shell.pass_over(shell.line(), f"${name}", needs_edit(why, "loop over a copy made with @(...)"))
 
 
 def _iterate(shell: Shell, frame: Run, nothing: bool, after: int, doubt: Doubt) -> None:
@@ -275,7 +276,7 @@ def _exit(shell: Shell, frame: Run) -> None:
 def _throw(shell: Shell, frame: Run, again: bool) -> None:
     value = plain(frame.values.pop())
     if type(value) is Unknown:
-        value = "what it says is not known here"
+        value = "(unknown message)"
     current = frame.scope.holder("_")
     if again and current is not None and isinstance(current.variables["_"], Thing):
         value = current.variables["_"]
@@ -300,14 +301,18 @@ def _takes(shell: Shell, statement: str, kinds: tuple[str, ...], record: Thing) 
         return True
     for kind in kinds:
         if not kind.lower().endswith(_TOLD_APART):
-            shell.pass_over(shell.line(), f"{statement} [{kind}]", f"whether it takes this is not known: {record.text}")
+            shell.pass_over(
+                shell.line(),
+                f"{statement} [{kind}]",
+                f"failsim cannot determine whether [{kind}] matches this error: {record.text}",
+            )
     return False
 
 
 def _catch(shell: Shell, frame: Run, kinds: tuple[str, ...], other: int) -> None:
     record = frame.values[-1][1]
     if not _takes(shell, "catch", kinds, record):
-        shell.skip(frame, other, "its catch block is for another type of error")
+        shell.skip(frame, other, "its catch block handles a different error type")
         return
     shell.well = False
     frame.values.pop()
@@ -318,7 +323,7 @@ def _catch(shell: Shell, frame: Run, kinds: tuple[str, ...], other: int) -> None
 
 
 def _traps(shell: Shell, _: Run, traps: Doubt) -> None:
-    shell.evidence_of(traps.source).skip(traps.points, "its trap has no error to catch")
+    shell.evidence_of(traps.source).skip(traps.points, "no error triggers its trap")
 
 
 def _to_traps(shell: Shell, _: Run, traps: Doubt) -> None:
@@ -331,7 +336,7 @@ def _trap(shell: Shell, frame: Run, handlers: tuple[tuple[tuple[str, ...], Code]
     ordered = sorted(handlers, key=lambda each: not each[0])
     handler = next((code for kinds, code in ordered if _takes(shell, "trap", kinds, signal[1])), None)
     others = traps.points & ~(0 if handler is None else handler.whole.points)
-    shell.evidence_of(traps.source).skip(others, "its trap is for another type of error")
+    shell.evidence_of(traps.source).skip(others, "its trap handles a different error type")
     if handler is None:
         frame.values.append(signal)
         shell.frames.insert(shell.frames.index(frame) + 1, Then("not trapped", [frame]))
@@ -347,7 +352,9 @@ def _trapped(shell: Shell, frame: Run) -> None:
     """The end of a trap: the error is shown, unless errors stop the script."""
     record = frame.scope.variables["_"]
     if shell.preference() in ("stop", "1"):
-        shell.pass_over(shell.line(), "trap", "whether the script goes on after it under 'Stop' is not followed")
+        shell.pass_over(
+            shell.line(), "trap", "continuing after a trap is not supported when $ErrorActionPreference is 'Stop'"
+        )
     shell.tell(record)
 
 

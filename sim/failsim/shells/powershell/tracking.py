@@ -17,7 +17,7 @@ from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Block, Table, each
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 
-NO_INPUT = Reason("its pipeline had no input", DESCRIBE_INPUT)
+NO_INPUT = Reason("the command received no pipeline input", DESCRIBE_INPUT)
 _RUNS_EACH_BLOCK = ("ForEach-Object", "Where-Object", *changes.RUNS_BLOCKS)
 
 
@@ -46,7 +46,7 @@ def _settle(shell: Shell, stage: Stage) -> None:
     if stage.harmless or (stage.proved and not stage.failed):
         evidence.execute(point)
     elif stage.failed:
-        why = Reason(f"it fails: {stage.failed}", DESCRIBE_INPUT)
+        why = Reason(f"the command fails: {stage.failed}", DESCRIBE_INPUT)
         evidence.miss(point, why)
         miss_blocks(shell, stage, _blocks(shell, stage), why)
     elif stage.given.get("WhatIf"):

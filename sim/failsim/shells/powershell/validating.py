@@ -40,12 +40,12 @@ def validate(shell: Shell, parameter: Parameter, value: Any, line: int) -> None:
     items = each(value)
     empty = value is None or (parameter.kind and (not items or any(one == "" for one in items)))
     if parameter.mandatory and empty and "[allow" not in said:
-        raise refused(f"-{parameter.name} is mandatory, and what is given for it is empty")
+        raise refused(f"the argument for mandatory parameter -{parameter.name} is empty")
     if value == [] and "notnullorempty" in said:
-        raise refused(f"what is given for -{parameter.name} is empty")
+        raise refused(f"the argument for -{parameter.name} must not be empty")
     count = re.search(r"validatecount\(\s*(\d{1,9})\s*,\s*(\d{1,9})", said)
     if count is not None and not int(count[1]) <= len(items) <= int(count[2]):
-        raise refused(f"-{parameter.name} takes {count[1]} to {count[2]} values")
+        raise refused(f"-{parameter.name} requires {count[1]} to {count[2]} values")
     for found in filter(None, map(_ATTRIBUTE.fullmatch, parameter.attributes)):
         test = _HOLDS[found[1].lower()]
         if re.search(r"IgnoreCase\s*=\s*\$false|Options\s*=\s*\W?None", found[0], re.IGNORECASE):

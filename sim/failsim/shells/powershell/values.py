@@ -21,7 +21,11 @@ from failsim.shells.powershell.enumerations import Member
 class Trouble(Exception):  # noqa: N818 - an error of the script, which it may catch
     """The script meets an error: its id, what it says, and the type of its exception."""
 
-    def __init__(self, name: str, text: str, kind: str = "System.Management.Automation.RuntimeException") -> None:
+    def __init__(
+        self, name: str, text: str, kind: str = "System.Management.Automation.RuntimeException", why: str = ""
+    ) -> None:
+        """`why`: the reason to report to the user, if `text` is not suitable."""
+        self.why = why
         self.name = name
         self.text = text
         self.kind = kind
@@ -337,7 +341,7 @@ class Unclear(Exception):  # noqa: N818 - no error of the script's
 
 def not_modelled(what: str) -> Unclear:
     """The exception for something that PowerShell can compute and this interpreter cannot."""
-    return Unclear(Unknown(f"depends on {what}, which is not modelled"))
+    return Unclear(Unknown(f"depends on {what}, which is not supported"))
 
 
 class Nothing:
@@ -498,7 +502,7 @@ def thing_text(value: Thing) -> str:
         inner = "; ".join(f"{name}={within(each)}" for name, each in value.pairs())
         return f"@{{{inner}}}"
     if value.has(OPAQUE):
-        raise not_modelled(f"the text of a {type_name(value)}")
+        raise not_modelled(f"converting [{type_name(value)}] to a string")
     return value.kind
 
 
@@ -552,7 +556,9 @@ def truth(value: Any) -> bool:
             return value != "\0"
         case Member():
             if not value.number:  # no document says it
-                raise Unclear(Unknown(f"depends on whether {value}, which is 0, counts as true"))
+                raise Unclear(
+                    Unknown(f"depends on whether the enum value {value} (0) counts as true, which is undocumented")
+                )
             return True
         case str() | bool() | int() | float() | Decimal():
             return bool(value)
@@ -776,14 +782,14 @@ def convert(name: str, value: Any) -> Any:
     if isinstance(value, Thing) and value.kind.lower().endswith(low.rpartition(".")[2]):
         return value
     if low.endswith((".pscredential", ".securestring")):
-        return None if value is None else Unknown("depends on a credential, which is not known here")
+        return None if value is None else Unknown("depends on a credential, which is unknown")
     usual = _USUAL_FORMS.get(low.removeprefix("system."))
     if usual is not None:
         if not re.fullmatch(usual, text_of(value), re.IGNORECASE | re.DOTALL):
             raise not_modelled(f"the conversion of '{text_of(value)}' to [{name}]")
         return Thing(full, (), text_of(value))
     if low in ("system.wmiclass", "system.wmi", "system.wmisearcher", "system.adsi"):
-        return Unknown(f"depends on what [{name}] leads to, which is not known here")
+        return Unknown(f"depends on a [{name}] object, which is not simulated")
     if enumerations.find(name) is not None:
         found = enumerations.member(name, text_of(value if not isinstance(value, Member) else value.number))
         if found is None and (not text_of(value).isalpha() or enumerations.begins_one(name, text_of(value))):
@@ -791,7 +797,7 @@ def convert(name: str, value: Any) -> Any:
         if found is None:
             raise cannot_convert(value, name)
         return found
-    raise Trouble("TypeNotFound", f"Unable to find type [{name}].")
+    raise Trouble("TypeNotFound", f"Unable to find type [{name}].", why=f"type [{name}] is not supported")
 
 
 def _stored(table: Table) -> list[tuple[Any, Any]]:
@@ -832,7 +838,7 @@ def is_of(value: Any, name: str) -> bool:
     if full in ("system.collections.idictionary", "system.idictionary"):
         return isinstance(value, Table)
     if re.fullmatch("I[A-Z][a-z].*", name.partition("[")[0].rpartition(".")[2]) or full == "system.enum":
-        raise not_modelled(f"whether a {type_name(value)} is an [{name}]")
+        raise not_modelled(f"a test of [{type_name(value)}] against the type [{name}]")
     if full == "system.valuetype":
         return isinstance(value, bool | int | float | Decimal | Char)
     if full == "system.exception":

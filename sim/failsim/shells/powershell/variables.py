@@ -35,14 +35,14 @@ def _new_object(shell: Shell, stage: Stage, _: Any) -> None:
     given = stage.given.get("ArgumentList")
     if "ComObject" in stage.given:
         name = text_of(stage.given["ComObject"])
-        shell.write([Unknown(f"depends on {name}, which is not modelled")], stage.out)
+        shell.write([Unknown(f"depends on the COM object {name}, which is not simulated")], stage.out)
         return
     made = statics.made(text_of(stage.given.get("TypeName", "PSObject")), each(given) if given is not None else [])
     properties = stage.given.get("Property")
     if "*" in stage.given or type(properties) is Unknown:
-        made = Unknown("depends on arguments of New-Object that are not known")
+        made = Unknown("depends on New-Object arguments that are unknown or not supported")
     elif properties is not None and not (isinstance(properties, Table) and isinstance(made, Thing)):
-        raise Trouble("NotFollowed", "-Property of New-Object is not supported for this type")
+        raise Trouble("NotFollowed", "New-Object -Property is not supported for this type")
     elif properties is not None:
         for key, value in properties.pairs():
             if text_of(key).lower() != "pstypename" and not made.has(OPAQUE):
@@ -57,7 +57,9 @@ def _add_member(shell: Shell, stage: Stage, item: Any) -> None:
     more = kind if isinstance(kind, Table) else stage.given.get("NotePropertyMembers")
     if isinstance(kind, str) and kind.lower() != "noteproperty":
         short = "Value" not in stage.given  # `Add-Member NAME VALUE`
-        name, value = (kind, name) if short else (name, Unknown(f"depends on a {kind}, which is not followed"))
+        name, value = (
+            (kind, name) if short else (name, Unknown(f"depends on a member of type {kind}, which is not supported"))
+        )
     if type(name) is Unknown or type(more) is Unknown or "*" in stage.given or not isinstance(to, Thing | Unknown):
         raise Trouble("NotFollowed", "Add-Member is not supported with these arguments")
     if isinstance(to, Thing):
@@ -78,7 +80,7 @@ def _names(stage: Stage) -> list[str]:
         names = [text_of(name).lower() for name in each(given.get("Name"))]
         options = " ".join(text_of(given.get(name)) for name in ("*", "Option", "Scope")).lower()
     except Unclear as unclear:
-        raise Trouble("NotFollowed", prefixed("which variable it changes", unclear.value.why)) from None
+        raise Trouble("NotFollowed", prefixed("the name of the variable", unclear.value.why)) from None
     wild = stage.does not in _REMOVING and any(mark in name for name in names for mark in "*?[")
     if "allscope" in options or "private" in options or wild or "Name" not in given:
         raise Trouble("NotFollowed", f"{stage.does} is not supported with these arguments")
@@ -124,7 +126,7 @@ def _strict_mode(shell: Shell, stage: Stage, _: Any) -> None:
 def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
     name = text_of(stage.given.get("Name"))
     if "Name" not in stage.given or any(mark in name for mark in "*?["):
-        shell.write([Unknown("depends on which variables there are")], stage.out)
+        shell.write([Unknown("depends on the full list of variables, which is unknown")], stage.out)
         return
     value = shell.variable(name, _scope(shell, stage))
     holder = _scope(shell, stage).holder(name.lower())
@@ -167,7 +169,7 @@ def _module(shell: Shell, stage: Stage, _: Any) -> None:
         command = own or ALIASES.get(name.lower(), name).lower() in ALL or is_program(name)
         there = command if stage.does == "Get-Command" else name.lower() in _MODULES
         thing = Thing("CommandInfo" if stage.does == "Get-Command" else "ModuleInfo", (("Name", name),), name)
-        why = f"depends on whether this server has {name}, which is not known here"
+        why = f"depends on whether {name} is installed on the server, which is unknown"
         found.append(thing if there else Unknown(why, among=() if "*" in name else (None, thing)))
     shell.write(found, stage.out)
 
