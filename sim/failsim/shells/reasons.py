@@ -54,7 +54,7 @@ def needs_edit(why: str, fix: str) -> Reason:
 
 def may_not_exist(path: str) -> Reason:
     """The reason for a command that depends on whether a file exists."""
-    return Reason(f"depends on whether {path} exists, which is unknown", SUPPLY_FILE, MISSING_FILE)
+    return Reason(f"depends on the existence of {path}, which is unknown", SUPPLY_FILE, MISSING_FILE)
 
 
 def prefixed(prefix: str, why: str) -> str:

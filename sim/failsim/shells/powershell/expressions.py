@@ -302,7 +302,7 @@ class Expressions(Scanner):
         found = (
             repr(self.text[self.at : self.at + 20].split()[0])
             if self.text[self.at :].strip()
-            else "the end of the script"
+            else "the end of the input"
         )
         raise self.problem(f"expected a value, found {found}")
 

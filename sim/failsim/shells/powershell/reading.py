@@ -624,7 +624,7 @@ class Reader(Declarations):
         if self.text.startswith("<#", begin):
             raise self.problem("missing closing '#>' for this comment", begin)
         if self.at == begin:
-            found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the script"
+            found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the input"
             raise self.problem(f"expected a command or an argument, found {found}")
         return joined(begin, parts)
 

@@ -115,7 +115,7 @@ class Scanner:
 
     def needs(self, text: str, of: str) -> None:
         if not self.takes(text):
-            found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the script"
+            found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the input"
             where = f"the '{of}' statement" if of.isalpha() else of
             raise self.problem(f"expected {text!r} in {where}, found {found}")
 
