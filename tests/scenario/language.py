@@ -436,7 +436,7 @@ CMDLETS = [
     refused("Resume-ClusterResource Disk", "documented and not modelled"),
     Row(f"{GET} | Set-ClusterParameter StartupParameters 5"),
     Row(f"{GET} | Get-ClusterParameter ServiceName", "Spooler ServiceName Spool"),
-    refused(f"{GET} | ", "the end of the text"),
+    refused(f"{GET} | ", "the end of the input"),
     refused("Stop-ClusterResourc Spooler", "did you mean 'Stop-ClusterResource'?"),
     refused("Stop-ClusterResource Spooler -Wate 3", "did you mean 'Wait'?"),
 ]

@@ -54,9 +54,9 @@ def port(verdict):
         ("switch (1) { 1 { 1 }\n2 { STOP } }", 2, "does not match"),
         ("switch (1) { 1 { 1 }\ndefault { STOP } }", 2, "another case"),
         ("$true -or\n(STOP)", 2, "the left side"),
-        ("try { 1 } catch {\nSTOP }", 2, "no error to catch"),
-        ("trap {\nSTOP }", 2, "no error to catch"),
-        ("function Undo {\nSTOP }", 2, "nothing calls the function Undo"),
+        ("try { 1 } catch {\nSTOP }", 2, "no error occurs in the try block"),
+        ("trap {\nSTOP }", 2, "no error triggers its trap"),
+        ("function Undo {\nSTOP }", 2, "the function Undo is never called"),
         ("function Undo {\nSTOP }\nif (0) { Undo }", 2, "the condition on line 3 is false"),
         ("function Undo { if ($args) { Undo }\nSTOP }", 2, "itself"),
         ("function F { return\nSTOP }\nF", 2, "'return' on line 1"),
@@ -75,20 +75,20 @@ def test_a_command_that_is_not_reached_is_a_warning(text, line, why):
 @pytest.mark.parametrize(
     ("text", "line", "why"),
     [
-        ("Get-ChildItem KEY\\Leaf |\nSet-ItemProperty -Name A -Value 2", 2, "no input"),
-        ("Get-ChildItem KEY\\Leaf | % {\nEDIT }", 2, "no input"),
-        ("Get-ClusterResource | ? Name -eq Spoler |\nStop-ClusterResource", 2, "no input"),
-        ("function F { process {\nEDIT } }\n@() | F", 2, "no input"),
-        ("$b = {\nEDIT }\n1 | % $b\n@() | % $b", 2, "no input"),
+        ("Get-ChildItem KEY\\Leaf |\nSet-ItemProperty -Name A -Value 2", 2, "no pipeline input"),
+        ("Get-ChildItem KEY\\Leaf | % {\nEDIT }", 2, "no pipeline input"),
+        ("Get-ClusterResource | ? Name -eq Spoler |\nStop-ClusterResource", 2, "no pipeline input"),
+        ("function F { process {\nEDIT } }\n@() | F", 2, "no pipeline input"),
+        ("$b = {\nEDIT }\n1 | % $b\n@() | % $b", 2, "no pipeline input"),
         ("foreach ($x in $nothing) {\nEDIT }", 2, "zero times"),
         ("while ($false) {\nEDIT }", 2, "zero times"),
         ("for ($i = 0; $i -lt 0; $i++) {\nEDIT }", 2, "zero times"),
         ("function F { EDIT }\nF\nforeach ($x in @()) { F }", 3, "zero times"),
         ("@().ForEach({\nEDIT })", 2, "empty"),
         ("try { Get-Item KEY\\No -ea Stop\nEDIT } catch { }", 2, "an error on line 1"),
-        ("try { Get-Item KEY\\No -ea Stop } catch { return } finally { 1 }\nEDIT", 2, "after an error"),
-        ("if (!$Port) { Write-Error 'Pass -Port'; return }\nSTOP", 2, "after an error: Pass -Port"),
-        ("if (!$Port) { Write-Error 'Pass -Port'; exit }\nSTOP", 2, "after an error: Pass -Port"),
+        ("try { Get-Item KEY\\No -ea Stop } catch { return } finally { 1 }\nEDIT", 2, "follows an error"),
+        ("if (!$Port) { Write-Error 'Pass -Port'; return }\nSTOP", 2, "follows an error: Pass -Port"),
+        ("if (!$Port) { Write-Error 'Pass -Port'; exit }\nSTOP", 2, "follows an error: Pass -Port"),
         ("if (1 / 0) {\nSTOP }", 2, "an error on line 1"),
         ("$unused = {\nEDIT }", 2, "never run"),
         ("1 | Format-Table @{ Expression = {\nEDIT } }", 2, "did not run"),
@@ -97,15 +97,15 @@ def test_a_command_that_is_not_reached_is_a_warning(text, line, why):
         ("(Get-Process x) -and\n(STOP)", 2, "Get-Process"),
         ("function F($p) {\nRemove-Item $p }\nif (Get-Process x) { F KEY\\Leaf }", 2, "Get-Process"),
         ("if (Get-Process x) { Get-Item KEY |\nSet-ItemProperty -Name A -Value 1 }", 2, "Get-Process"),
-        ("if ((Read-Host 'Continue?') -eq 'yes') {\nSTOP }", 2, "if the answer to Read-Host on line 1 is 'Y'"),
+        ("if ((Read-Host 'Continue?') -eq 'yes') {\nSTOP }", 2, "that the user answers 'Y' to Read-Host on line 1"),
         ("if ((Read-Host 'Continue?') -ne 'yes') { exit }\nSTOP", 2, "Read-Host"),
-        ("try { Get-Process x -ea Stop } catch {\nSTOP }", 2, "if Get-Process on line 1 does not fail"),
+        ("try { Get-Process x -ea Stop } catch {\nSTOP }", 2, "that Get-Process on line 1 does not fail"),
         ("try { Get-Service Other -ErrorAction Stop } catch { $none = 1 }\nif ($none) { STOP }", 2, "does not fail"),
         ("if ((Get-ItemProperty HKLM:\\Cluster).ClusterName) {\nSTOP }", 2, "ClusterName"),
         ("Get-Process x; if (!$?) {\nSTOP }", 2, "Get-Process"),
         ("Set-ItemProperty KEY\\No* A 1", 1, "nothing to change"),
-        ("Import-Module .\\Missing.psm1", 1, "not beside the script"),
-        ("(Get-ClusterResource Spooler).Name = 'New'", 1, "not modelled"),
+        ("Import-Module .\\Missing.psm1", 1, "not found in the script's folder"),
+        ("(Get-ClusterResource Spooler).Name = 'New'", 1, "not simulated"),
         ("function F { dynamicparam {\nSTOP } end { } }\nF", 2, "dynamicparam"),
     ],
 )
@@ -166,7 +166,9 @@ def test_a_file_of_functions_needs_a_call():
     assert run(text).passed is None
     called = run(text, call="Set-Port -Port 8080")
     assert (called.passed, port(called), [each.location.line for each in called.not_reached]) == (True, 8080, [3])
-    with pytest.raises(failsim.ScenarioError, match="names no function of the file; it defines Set-Port, Undo"):
+    with pytest.raises(
+        failsim.ScenarioError, match="must name a function in the file; the file defines Set-Port, Undo"
+    ):
         run(text, call="Set-Prot 1")
     assert run(f"Import-Module FailoverClusters\n{text}", call="Get-Date").passed is None
     assert run(f"{text}\nexit 0", call="Set-Port 1").passed is None

@@ -127,17 +127,20 @@ def test_what_a_script_does_not_come_to_is_said(cluster, text, line):
 @pytest.mark.parametrize(
     ("text", "why"),
     [
-        ("setup.exe /quiet", "what 'setup' changes is not known here"),
+        ("setup.exe /quiet", "the program 'setup' is not supported"),
         ("reg ad HKLM\\SOFTWARE\\Contoso\\T /f", "unknown operation 'ad' of reg; did you mean 'add'?"),
-        ("if exist D:\\old.reg reg import D:\\old.reg", "nobody knows here whether it is there"),
-        ("reg import D:\\changes\\port.reg", "no file 'port.reg' beside the procedure"),
-        ("schtasks /create /tn x /tr change.cmd /sc once /st 23:00", "a scheduled task"),
-        ("psexec \\\\NODE9 reg add HKLM\\SOFTWARE\\X /f", "'NODE9' is no node of this cluster"),
-        ("set /p PORT=New port: ", "only whoever runs it knows"),
-        ("echo reg add HKLM\\SOFTWARE\\X /v Port /d 1 /f | cmd", "the commands that it reads are not followed"),
-        ("cscript port.vbs", "what 'cscript' changes is not known here"),
-        ('if "%1"=="" goto :eof\nreg add HKLM\\SOFTWARE\\X /v Port /d %1 /f', "was given no arguments"),
-        ("set PORT=%~1", "was given no arguments"),
+        ("if exist D:\\old.reg reg import D:\\old.reg", "the existence of D:\\old.reg, which is unknown"),
+        ("reg import D:\\changes\\port.reg", "file 'port.reg' not found"),
+        ("schtasks /create /tn x /tr change.cmd /sc once /st 23:00", "scheduled tasks"),
+        ("psexec \\\\NODE9 reg add HKLM\\SOFTWARE\\X /f", "'NODE9' is not a node or a network name of this cluster"),
+        ("set /p PORT=New port: ", "prompts the user for %PORT%"),
+        ("echo reg add HKLM\\SOFTWARE\\X /v Port /d 1 /f | cmd", "from standard input are not analyzed"),
+        ("cscript port.vbs", "the program 'cscript' is not supported"),
+        (
+            'if "%1"=="" goto :eof\nreg add HKLM\\SOFTWARE\\X /v Port /d %1 /f',
+            "uses its arguments, but none were given",
+        ),
+        ("set PORT=%~1", "uses its arguments, but none were given"),
     ],
 )
 def test_what_is_not_run_is_said(cluster, text, why):

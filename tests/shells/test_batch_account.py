@@ -115,47 +115,56 @@ def test_a_feature_that_is_disabled_leaves_its_commands_unresolved(monkeypatch, 
     [
         ("if 1==2 EDIT", "line 1: not reached: the condition on line 1 is false"),
         ("if 1==1 (EDIT) else (net stop Spooler)", "line 1: not reached: the condition on line 1 is true"),
-        ("ver || EDIT", "line 1: not reached: the command before || succeeds"),
+        ("ver || EDIT", "line 1: not reached: the command before '||' succeeds"),
         ("if 1==1 goto end\nEDIT\n:end", "line 2: not reached: line 1 jumps to ':end'"),
         ("(goto end\nEDIT)\n:end", "line 2: not reached: line 1 jumps to ':end'"),
-        ("if 1==1 exit /b 0\nEDIT", "line 2: not reached: line 1 ends the script with status 0"),
+        ("if 1==1 exit /b 0\nEDIT", "line 2: not reached: line 1 ends the script with exit code 0"),
         ("if 1==2 call :a\ngoto :eof\n:a\nEDIT", "line 4: not reached: the condition on line 1 is false"),
-        ("call :a\nexit /b\n:a\nif 1==1 exit /b 0\nEDIT", "line 5: not reached: line 4 returns with status 0"),
-        ("EDIT\nexit /b\n:undo\nEDIT", "line 4: not reached: nothing calls or jumps to ':undo'"),
+        ("call :a\nexit /b\n:a\nif 1==1 exit /b 0\nEDIT", "line 5: not reached: line 4 returns with exit code 0"),
+        ("EDIT\nexit /b\n:undo\nEDIT", "line 4: not reached: no call or goto uses the label ':undo'"),
         ("EDIT\nif 1==2 EDIT\nexit /b 3010", "line 2: not reached: the condition on line 2 is false"),
-        ("set DRY=rem\n%DRY% EDIT", "line 2: not reached: a variable turns it into a comment"),
+        ("set DRY=rem\n%DRY% EDIT", "line 2: not reached: a variable expands to 'rem' or '::'"),
         ("if 1==2 call edit.cmd", "line 1: not reached: the condition on line 1 is false"),
         ("for %%x in () do EDIT", "line 1: unresolved: the loop on line 1 ran zero times"),
         ("for /l %%x in (2,1,1) do (\nEDIT\n)", "line 2: unresolved: the loop on line 1 ran zero times"),
-        ("for %%x in (*.reg) do %%x", "line 1: unresolved: whether it runs depends on *.reg"),
+        ("for %%x in (*.reg) do %%x", "line 1: unresolved: whether it runs depends on the files that match *.reg"),
         ('for /f %%x in ("") do call :a\nexit /b\n:a\nEDIT', "line 1: unresolved: the loop on line 1 ran zero times"),
         ("call :a 1\ncall :a\nexit /b\n:a\nfor %%x in (%1) do EDIT", "line 5: unresolved: the loop on line 5"),
-        ("if 1==1 goto fail\nEDIT\n:fail\nexit /b 2", "line 2: unresolved: line 4 ends the script with status 2"),
-        ("(exit /b 1\nEDIT)", "line 2: unresolved: line 1 ends the script with status 1"),
-        ("call :a\nexit /b 0\n:a\nver && exit /b 1\nEDIT", "line 5: unresolved: line 4 returns with status 1"),
-        ("EDIT\ncall :edti\nexit /b 0", "line 2: unresolved: there is no label ':edti'"),
-        ("goto :eof\n:edit\nEDIT", "line 3: unresolved: the file only defines routines"),
-        ("EDIT < answers.txt", "line 1: unresolved: its input file answers.txt is not known"),
-        ("choice /c 123\nif errorlevel 2 EDIT", "line 2: unresolved: whether it runs depends on which key"),
-        ("echo EDIT | powershell -Command -", "line 1: unresolved: the commands that it reads"),
-        ("shutdown /h", "line 1: unresolved: failsim did not run it"),
+        ("if 1==1 goto fail\nEDIT\n:fail\nexit /b 2", "line 2: unresolved: line 4 ends the script with exit code 2"),
+        ("(exit /b 1\nEDIT)", "line 2: unresolved: line 1 ends the script with exit code 1"),
+        ("call :a\nexit /b 0\n:a\nver && exit /b 1\nEDIT", "line 5: unresolved: line 4 returns with exit code 1"),
+        ("EDIT\ncall :edti\nexit /b 0", "line 2: unresolved: label ':edti' not found"),
+        ("goto :eof\n:edit\nEDIT", "line 3: unresolved: the file defines subroutines but never calls them"),
+        ("EDIT < answers.txt", "line 1: unresolved: input file answers.txt not found"),
+        (
+            "choice /c 123\nif errorlevel 2 EDIT",
+            "line 2: unresolved: whether it runs depends on the user's answer to 'choice'",
+        ),
+        ("echo EDIT | powershell -Command -", "line 1: unresolved: commands that a shell reads"),
+        ("shutdown /h", "line 1: unresolved: failsim did not run this command"),
         ("net stop Spoler", "line 1: unresolved: unknown service"),
         (
             'set /p A=Continue? \nif /i not "%A%"=="yes" goto :eof\nEDIT',
-            "line 3: unresolved: line 2 jumps to ':eof', if",
+            "line 3: unresolved: line 2 jumps to ':eof', but only under the assumption",
         ),
-        ("choice\nif errorlevel 2 EDIT", "line 2: unresolved: the condition on line 2 is false, if the answer"),
-        ("xcopy D:\\a.ini E:\\ || EDIT", "line 1: unresolved: the command before || succeeds, if xcopy"),
+        (
+            "choice\nif errorlevel 2 EDIT",
+            "line 2: unresolved: the condition on line 2 is false, but only under the assumption that the user answers",
+        ),
+        (
+            "xcopy D:\\a.ini E:\\ || EDIT",
+            "line 1: unresolved: the command before '||' succeeds, but only under the assumption that xcopy",
+        ),
         ("icacls a\nset RC=%errorlevel%\nver\nif %RC%==5 EDIT", "line 4: unresolved: the condition on line 4"),
         ("icacls a || exit /b 1\nif 1==2 EDIT", "line 2: not reached: the condition on line 2 is false"),
         (
             "for /f %%a in ('sqlcmd -Q \"select 1\"') do EDIT",
-            "line 1: unresolved: whether it runs depends on what sqlcmd",
+            "line 1: unresolved: whether it runs depends on the result of 'sqlcmd'",
         ),
-        ("EDIT\n:a\ngoto a", "line 2: unresolved: it does not come to an end"),
+        ("EDIT\n:a\ngoto a", "line 2: unresolved: the script appears to loop forever"),
         ("assoc .x=y", "line 1: unresolved: file associations"),
-        ("certutil -setreg CA\\X 1", "line 1: unresolved: what 'certutil' changes"),
-        ("echo shutdown | sqlcmd -S SQL1", "line 1: unresolved: what a statement does"),
+        ("certutil -setreg CA\\X 1", "line 1: unresolved: the program 'certutil' is not supported"),
+        ("echo shutdown | sqlcmd -S SQL1", "line 1: unresolved: SQL statements that can change the server"),
     ],
 )
 def test_a_command_that_does_not_run_has_one_entry(text, entry):
@@ -241,12 +250,12 @@ def test_the_environment_supplies_variables_and_answers():
     assert entered(f"{SET} A /d %Port%", environment={"port": "81"}) == [f"{SET} A /d 81"]
     asking = f"set /p PORT=Port: \n{SET} A /d %PORT%"
     assert entered(asking, environment={"port": "81"}) == [f"{SET} A /d 81"]
-    assert account(asking, environment={"port": "81"}) == ["line 1: assumed: the answer is '81'"]
+    assert account(asking, environment={"port": "81"}) == ["line 1: assumed: the user answers '81'"]
 
 
 def test_a_declared_command_is_an_assumption_and_hides_nothing_else():
     assert account("notify.exe %WHO% & for %%x in () do EDIT", harmless=("notify",)) == [
-        "line 1: assumed: it is declared harmless",
+        "line 1: assumed: declared harmless",
         "line 1: unresolved: the loop on line 1 ran zero times",
     ]
 

@@ -75,7 +75,7 @@ def test_a_wildcard_with_many_stars_has_an_answer():
 
 
 def test_a_replacement_cannot_grow_without_limit():
-    assert "larger" in reasons(run("a.ps1", f"$x = ('a' * 2000) -replace 'a', '$_'\n{EDIT}"))
+    assert "limit on data size" in reasons(run("a.ps1", f"$x = ('a' * 2000) -replace 'a', '$_'\n{EDIT}"))
 
 
 @pytest.mark.parametrize(

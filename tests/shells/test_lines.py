@@ -66,7 +66,7 @@ def test_an_error_of_the_shell_is_shown():
     ("line", "problem"),
     [
         (f"Set-ItemProperty {PS} Name $name", "$name"),
-        (f'Set-ItemProperty {PS} Name "on $name"', "'$name' is a variable; write what it holds"),
+        (f'Set-ItemProperty {PS} Name "on $name"', "variable '$name' is not set; replace it with its value"),
         ("Get-ClusterGroup | Stop-ClusterResourc", "did you mean 'Stop-ClusterResource'?"),
     ],
 )

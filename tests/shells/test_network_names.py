@@ -51,9 +51,9 @@ def test_it_leads_elsewhere_when_the_group_has_moved():
 @pytest.mark.parametrize(
     ("text", "why"),
     [
-        (f"psexec \\\\SQLPRD reg {ADD}", "'SQLPRD' is no node of this cluster, and no Network Name has it"),
-        (f'cluster res "Its name" /off\npsexec \\\\FS1 reg {ADD}', "'FS1' leads nowhere now"),
-        (f'powershell "Invoke-Command SQLPRD {{ {SET} }}"', "'SQLPRD' is no node of this cluster"),
+        (f"psexec \\\\SQLPRD reg {ADD}", "'SQLPRD' is not a node or a network name of this cluster"),
+        (f'cluster res "Its name" /off\npsexec \\\\FS1 reg {ADD}', "'FS1' is unreachable"),
+        (f'powershell "Invoke-Command SQLPRD {{ {SET} }}"', "'SQLPRD' is not a node or a network name of this cluster"),
     ],
 )
 def test_a_name_that_leads_nowhere_is_said(text, why):

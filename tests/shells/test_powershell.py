@@ -402,14 +402,14 @@ def test_what_is_ordinarily_typed_runs(text, fates):
     ("text", "line", "why"),
     [
         ("Stop-ClusterResource Spoler", 1, "did you mean 'Spooler'?"),
-        (f"Restart-Computer\nWrite-Host x\n{EDIT}", 3, "shuts down before"),
+        (f"Restart-Computer\nWrite-Host x\n{EDIT}", 3, "shuts down its own node, NODE1"),
         (
             "Configuration Port {\n  Node NODE1 {\n    Registry Port { ValueData = @(8080) }\n  }\n}\n"
             "Port -OutputPath C:\\DSC\nStart-DscConfiguration C:\\DSC -Wait -Verbose",
             7,
-            "what a configuration sets is not followed; write 'Invoke-Command NODE { Set-ItemProperty ... }'",
+            "DSC configurations are not analyzed",
         ),
-        (f"Enter-PSSession NODE2\n{EDIT}\nExit-PSSession", 1, "the lines below it run on NODE1 all the same"),
+        (f"Enter-PSSession NODE2\n{EDIT}\nExit-PSSession", 1, "still run on NODE1"),
     ],
 )
 def test_what_would_not_run_is_said(text, line, why):

@@ -112,7 +112,7 @@ def test_what_changes_nothing_that_matters_passes(text: str) -> None:
 def test_a_write_to_a_key_of_windows_is_judged_on_an_assumption(text: str) -> None:
     here, everywhere = checked(text), checked(f"Invoke-Command NODE1, NODE2 {{ {text} }}")
     assert (fates(here), fates(everywhere)) == (["unprotected"], ["kept", "kept"])
-    assert any("is not listed in the scenario" in entry.why for entry in here.assumptions)
+    assert any("is not listed in the cluster file" in entry.why for entry in here.assumptions)
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,37 @@
+"""An inconclusive reason names its subject, and its remedy is the edit to make where there is one."""
+
+from __future__ import annotations
+
+import failsim
+import pytest
+
+from tests.library import ROOT
+
+CLUSTER = ROOT / "scenarios" / "offline-edit.yaml"
+KEY = r"SOFTWARE\Contoso\Spooler"
+
+
+@pytest.mark.parametrize(
+    ("text", "why", "remedy"),
+    [
+        ("'text'.Alter()", "method .Alter() is not supported", "failsim: harmless"),
+        ("$server.Alter()", "method .Alter() is called on $null", "failsim: harmless"),
+        ("New-Object Acme.Widget", "creating a [Acme.Widget] object is not supported", "failsim: harmless"),
+        ("param([Parameter(Mandatory)]$Port)", "mandatory parameter -Port has no value", "-- -Port VALUE"),
+        (f"Set-ItemProperty HKLM\\{KEY} Port 1", "as a file path", "start the path with HKLM:\\"),
+        ("Start-DscConfiguration C:\\DSC", "DSC configurations are not analyzed", "Invoke-Command NODE {"),
+        ("Enter-PSSession NODE2\nStop-ClusterResource Spooler", "still run on NODE1", "Invoke-Command NODE2 {"),
+        ("$port = $null ?? 1", "'??' requires PowerShell 7", "#requires -Version 7"),
+    ],
+)
+def test_reason_and_remedy(text: str, why: str, remedy: str) -> None:
+    verdict = failsim.run(failsim.runbook("change.ps1", failsim.load(CLUSTER), text=text))
+    first = verdict.to_json()["passed_over"][0]
+    assert why in first["why"]
+    assert remedy in first["remedy"]
+
+
+def test_a_scenario_step_that_needs_an_edit_reports_the_edit() -> None:
+    step = f"1..2 | ForEach-Object {{ Set-ItemProperty HKLM\\{KEY} Port $_ }}"
+    with pytest.raises(failsim.ScenarioError, match="not as a registry key; start the path with HKLM:"):
+        failsim.loads(f"scenario: x\ncluster: {{nodes: [A]}}\nsteps:\n  - on: A\n    do: {step}\n")
