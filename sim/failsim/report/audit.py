@@ -133,7 +133,7 @@ def asked(finding: Finding) -> str:
 
 def instead(finding: Finding) -> str:
     """What a node has, and what belongs there."""
-    return f"On {finding.node}, the value is {_data(finding.here)}; expected: {_data(finding.truth)}."
+    return f"Value on {finding.node}: {_data(finding.here)}. Expected: {_data(finding.truth)}."
 
 
 def _data(value: Value | None) -> str:

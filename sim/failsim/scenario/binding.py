@@ -139,13 +139,15 @@ def _with_value(cmdlet: Cmdlet, parameter: str, argument: Argument, rest: list[A
         word = f"-{rest[0].name}"  # it only looks like a parameter
         rest[0] = Argument("", word, word, value_offset=rest[0].offset)
     if not rest or rest[0].name:
-        raise BindingError(Code.MISSING_VALUE, f"missing value for -{parameter}", argument, parameter)
+        raise BindingError(
+            Code.MISSING_VALUE, f"missing value for -{parameter}; add the value after it", argument, parameter
+        )
     return replace(rest.pop(0), name=argument.name, offset=argument.offset)
 
 
 def _put(bound: Bound, cmdlet: Cmdlet, parameter: str, argument: Argument) -> None:
     if parameter in bound.given:
-        problem = f"-{parameter} is specified more than once"
+        problem = f"-{parameter} is specified more than once; remove the duplicate"
         raise BindingError(Code.DUPLICATE_PARAMETER, problem, argument, parameter)
     if parameter in cmdlet.strings and isinstance(argument.value, list):
         problem = f"-{parameter} of {cmdlet.name} takes one string, not a list; use a separate command for each item"

@@ -117,12 +117,12 @@ CLUSTER = {"/ver[sion]": Takes.NOTHING, "/list": Takes.MAYBE}
 KNOWN = {"resource": RESOURCE, "group": GROUP, "node": NODE, "cluster": CLUSTER}
 
 RENAME = "use the new name from the start instead of renaming"
-NO_PRIVATE = "only resources have simulated private properties (use /properties for common properties)"
+NO_PRIVATE = "use /properties for the common properties of a group or node"
 CRYPTO = "only registry checkpoints (/addcheckpoints) are simulated"
 UNMODELLED = {
     "resource": {
         "/ren[ame]": RENAME,
-        "/maint[enancemode]": "disk maintenance mode is not simulated (use /offline to stop a resource)",
+        "/maint[enancemode]": "to take a resource offline, use /offline",
         "/addcryptocheck[points]": CRYPTO,
         "/removecryptocheck[points]": CRYPTO,
     },
@@ -250,7 +250,7 @@ def _switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Word]]:
         if value is None and known[documented] is Takes.VALUE:
             raise CommandError(f"{name} requires {_wanted(name)}", word.offset)
         if name in found:
-            raise CommandError(f"{show(typed)} is specified more than once", word.offset)
+            raise CommandError(f"{show(typed)} is specified more than once; remove the duplicate", word.offset)
         found[name] = Switch(name, value, word.offset)
     return found, arguments
 
@@ -303,7 +303,7 @@ def _only(switches: Switches) -> Switch:
 def _patience(wait: Switch | None) -> int:
     if wait is None:
         return STATE_WAIT
-    return FOREVER if wait.value is None else number(wait.value, 0, 10**6, "seconds") * SECOND
+    return FOREVER if wait.value is None else number(wait.value, 0, 10**6, "the wait time in seconds") * SECOND
 
 
 def _nodes(word: Word, names: Names) -> tuple[str, ...]:
@@ -312,7 +312,7 @@ def _nodes(word: Word, names: Names) -> tuple[str, ...]:
     for part in word.text.split(","):
         node = named(Word(part.strip(), word.offset), names.nodes, "node")
         if node in found:
-            raise CommandError(f"node {show(node)} is listed more than once", word.offset)
+            raise CommandError(f"node {show(node)} is listed more than once; remove the duplicate", word.offset)
         found.append(node)
     return tuple(found)
 
@@ -320,7 +320,7 @@ def _nodes(word: Word, names: Names) -> tuple[str, ...]:
 def _waits(wait: Switch | None, switch: Switch, waiting: tuple[str, ...]) -> int:
     """How long the line waits. Raises CommandError where the switch is none that waits."""
     if wait is not None and switch.name not in waiting:
-        raise CommandError(f"/wait cannot be used with {switch.name}", wait.offset)
+        raise CommandError(f"/wait cannot be used with {switch.name}; remove /wait", wait.offset)
     return _patience(wait)
 
 
@@ -404,7 +404,9 @@ def _resource(
         return _create(name, switches, wait, names)
     for each in ("/group", "/type", "/separate"):
         if each in switches:
-            raise CommandError(f"{each} can only be used with /create", switches[each].offset)
+            raise CommandError(
+                f"{each} can only be used with /create; add /create or remove {each}", switches[each].offset
+            )
     switch = _only(switches)
     patience = _waits(wait, switch, ("/online", "/offline"))
     if switch.name in ("/properties", "/privproperties"):
@@ -455,7 +457,7 @@ def _create(name: Word | None, switches: Switches, wait: Switch | None, names: N
         raise CommandError("missing the name of the resource to create", switches["/create"].offset)
     for switch in (*switches.values(), *((wait,) if wait is not None else ())):
         if switch.name not in ("/create", "/group", "/type", "/separate"):
-            raise CommandError(f"{show(switch.name)} cannot be used with /create", switch.offset)
+            raise CommandError(f"{show(switch.name)} cannot be used with /create; remove it", switch.offset)
     for needed in ("/group", "/type"):
         if needed not in switches:
             raise CommandError(f"/create requires {_wanted(needed)}", switches["/create"].offset)

@@ -58,7 +58,7 @@ def parse_command(text: str, names: Names, files: Files, view: int = 64, *, answ
         raise CommandError("a command must be on one line; write several commands as a list")
     begins = _BEGINS.match(text)
     if begins is None:
-        raise CommandError("the command is empty")
+        raise CommandError("the command is empty; write a command or remove the step")
     first = Word(begins[1] or begins[2], begins.end() - len(begins[1] or begins[2]))
     tool = tool_of(first)
     if tool in PROGRAMS:

@@ -407,7 +407,7 @@ def _not_modelled(name: str, parameter: str, offset: int = 0) -> CommandError:
 def _required(name: str, given: Given, parameter: str) -> Word:
     word = given.get(parameter)
     if word is None:
-        raise CommandError(f"{name} requires -{parameter}")
+        raise CommandError(f"{name} requires -{parameter}; add it to the command")
     return word
 
 
@@ -415,7 +415,7 @@ def _wait(given: Given) -> int | None:
     """`-Wait s`: by default to the end, 0 not at all (fact 124)."""
     if "Wait" not in given:
         return FOREVER
-    return number(given["Wait"], 0, 10**6, "seconds") * SECOND or None
+    return number(given["Wait"], 0, 10**6, "the wait time in seconds") * SECOND or None
 
 
 def _resource(name: str, verb: str, given: Given, names: Names) -> Request:
@@ -464,7 +464,7 @@ def _node(name: str, verb: str, given: Given, names: Names) -> Request:
         to = named(given["TargetNode"], names.nodes, "node") if "TargetNode" in given else None
         return OnNode(NodeVerb.DRAIN, node, FOREVER if "Wait" in given else None, to=to)
     if "TargetNode" in given:
-        raise CommandError("-TargetNode can only be used with -Drain", given["TargetNode"].offset)
+        raise CommandError("-TargetNode can only be used with -Drain; add -Drain", given["TargetNode"].offset)
     verbs = {
         "Suspend": NodeVerb.PAUSE,
         "Resume": NodeVerb.RESUME,

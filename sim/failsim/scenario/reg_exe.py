@@ -94,7 +94,7 @@ def parse(words: Sequence[Word], files: Files, view: int, *, answered: bool = Tr
     if "/reg:32" in given:
         view = 32
         if "/reg:64" in given:
-            raise CommandError("/reg:32 and /reg:64 cannot be used together", given["/reg:64"].offset)
+            raise CommandError("/reg:32 and /reg:64 cannot be used together; remove one", given["/reg:64"].offset)
     if verb == "import":
         return import_file(arguments[0], files, view)
     goal = target(arguments[0], view)
@@ -134,12 +134,12 @@ def _sort(words: Sequence[Word], verb: str) -> tuple[list[Word], Given]:
         elif switch not in known:
             raise CommandError(f"'reg {verb}' has no switch {show(word.text)}{hint(switch, known)}", word.offset)
         elif switch in given:
-            raise CommandError(f"{show(word.text)} is specified more than once", word.offset)
+            raise CommandError(f"{show(word.text)} is specified more than once; remove the duplicate", word.offset)
         elif verb == "query" and switch == "/v" and _only_names(rest, known):
             given[NAMES_ONLY] = word
         elif known[switch]:
             if not rest:
-                raise CommandError(f"missing value for {show(word.text)}", word.offset)
+                raise CommandError(f"missing value for {show(word.text)}; add the value after it", word.offset)
             given[switch] = rest.pop(0)
         else:
             given[switch] = word
@@ -173,7 +173,7 @@ def _name(given: Given) -> str | None:
     """The value that `/v` or `/ve` names; None where neither stands."""
     if "/ve" in given:
         if "/v" in given:
-            raise CommandError("/v and /ve cannot be used together", given["/ve"].offset)
+            raise CommandError("/v and /ve cannot be used together; remove one", given["/ve"].offset)
         return ""
     return given["/v"].text if "/v" in given else None
 
@@ -202,7 +202,7 @@ def data(kind: int, given: Word | None, separator: str = "\\0") -> Value:
             return Value.multi_sz(_texts(word, separator))
     if re.fullmatch("[0-9a-fA-F]*", word.text) is None:
         raise CommandError(
-            f"binary data must be hexadecimal digits such as 0102ff, found {show(word.text)}", word.offset
+            f"invalid binary data {show(word.text)}; use hexadecimal digits, such as 0102ff", word.offset
         )
     return Value(kind, bytes.fromhex(word.text if len(word.text) % 2 == 0 else "0" + word.text))
 
@@ -269,10 +269,10 @@ def _compare(goal: Target, other: Word, given: Given, view: int) -> Request:
     r"""`reg compare`: the second key may be a machine alone, which means the first one's path there."""
     shown = [each for each in Show if each.value in given]
     if len(shown) > 1:
-        raise CommandError(f"{shown[0]} and {shown[1]} cannot be used together", given[shown[1]].offset)
+        raise CommandError(f"{shown[0]} and {shown[1]} cannot be used together; remove one", given[shown[1]].offset)
     name = _name(given)
     if name is not None and "/s" in given:
-        raise CommandError("/s cannot be used with /v or /ve", given["/s"].offset)
+        raise CommandError("/s cannot be used with /v or /ve; remove one", given["/s"].offset)
     machine = other.text.startswith("\\\\") and "\\" not in other.text[2:].rstrip("\\")
     second = Target(goal.key, other.text.strip("\\")) if machine else target(other, view)
     return CompareKeys(goal, second, name, "/s" in given, shown[0] if shown else Show.DIFFERENCES)
@@ -281,7 +281,7 @@ def _compare(goal: Target, other: Word, given: Given, view: int) -> Request:
 def _delete(goal: Target, given: Given) -> Request:
     if "/va" in given:
         if "/v" in given or "/ve" in given:
-            raise CommandError("/va cannot be used with /v or /ve", given["/va"].offset)
+            raise CommandError("/va cannot be used with /v or /ve; remove one", given["/va"].offset)
         return DeleteValues(goal)
     name = _name(given)
     return DeleteKey(goal) if name is None else DeleteValue(goal, name)

@@ -149,7 +149,7 @@ def split(text: str, *, carets: bool = False) -> list[Word]:
                 built += char
             at += 1
         if quote and text.count('"') % 2:
-            raise CommandError(f"missing closing quote ({quote})", start)
+            raise CommandError(f"this quote is never closed; add the closing {quote}", start)
         words.append(Word(built, start, bare))
     return words
 
@@ -252,8 +252,8 @@ def number(word: Word, low: int, high: int, what: str) -> int:
         value = int(text.replace("_", "?"), 16 if text.lower().startswith("0x") else 10)  # Python allows 1_0
     except ValueError:
         raise CommandError(
-            f"{what} must be a decimal or hexadecimal (0x) number, found {show(text)}", word.offset
+            f"{what} must be a number, found {show(text)}; use decimal, or hexadecimal with 0x", word.offset
         ) from None
     if not low <= value <= high:
-        raise CommandError(f"{what} must be between {low} and {high}, found {show(text)}", word.offset)
+        raise CommandError(f"{show(text)} is out of range for {what}; it must be between {low} and {high}", word.offset)
     return value
