@@ -56,7 +56,7 @@ def test_the_finding_says_what_to_type(two: Path, capsys: pytest.CaptureFixture[
     assert port["advice"] == [r'reg add "\\NODE1\HKLM\SOFTWARE\Contoso\App" /v Port /t REG_DWORD /d 81 /f']
     status, out, _ = called(capsys, "audit", str(two))
     assert status == 3
-    assert "NODE2 has 81, instead of 80." in out
+    assert "Value on NODE2: 81. Expected: 80." in out
 
 
 @pytest.mark.parametrize("build", [17763, 3790])
@@ -150,7 +150,7 @@ def test_of_many_resources_those_that_lack_something_are_named(two: Path, capsys
     about["resources"][0]["Parameters"] = {"ServiceName": "App"}
     (two / "cluster.json").write_text(json.dumps(about))
     _, out, _ = called(capsys, "audit", str(two))
-    assert "App: 1 key with 3 values; in no checkpoint: HKLM\\SYSTEM\\CurrentControlSet\\Services\\App" in " ".join(
+    assert "App: 1 key with 3 values; not checkpointed: HKLM\\SYSTEM\\CurrentControlSet\\Services\\App" in " ".join(
         out.split()
     )
-    assert "20 others: 20 keys with 20 values" in out
+    assert "20 other resources: 20 keys with 20 values" in out

@@ -170,7 +170,7 @@ def test_a_checkpoint_that_is_cut_off_is_asked_for_whole(tmp_path: Path) -> None
     for name, key in ("Spooler für Büros", "SOFTWARE\\Contoso\\Pr…"), ("Spooler für B...", str(KEY)):
         cut = as_table([{"Resource": name, "Name": key}])
         (tmp_path / "checkpoints.txt").write_text(cut, encoding="utf-8")
-        with pytest.raises(ClusterError, match=r"Contoso\\Pr.*…' is cut off; bring what 'Get-ClusterCheckpoint"):
+        with pytest.raises(ClusterError, match=r"Contoso\\Pr.*…' is truncated; use the output of 'Get-ClusterCheckpoint"):
             read_cluster(tmp_path)
     (tmp_path / "checkpoints.json").write_text(as_json(CHECKPOINTS), encoding="utf-8")
     assert read_cluster(tmp_path).resources[0].checkpoints == (KEY,)
@@ -179,15 +179,15 @@ def test_a_checkpoint_that_is_cut_off_is_asked_for_whole(tmp_path: Path) -> None
 @pytest.mark.parametrize(
     ("name", "data", "told"),
     [
-        ("bundle.cab", b"MSCF", "'expand -F:* bundle.cab FOLDER' unpacks it"),
+        ("bundle.cab", b"MSCF", "extract it with 'expand -F:* bundle.cab FOLDER'"),
         (
             "NODE1_REG.TXT",
             "\r\nHKEY_LOCAL_MACHINE\\C\r\n    A    REG_SZ    x\r\n".encode("utf-16"),
             "'reg export",
         ),
-        ("NODE1_cluster.log", b"0000.0000::2026/01/01", "is no registry"),
-        ("nodes.json", b'[{"Name": "NODE1",', "line 1: the JSON is damaged or cut off here"),
-        ("nodes.xml", b"<Objs><Obj>", "the XML is damaged or cut off"),
+        ("NODE1_cluster.log", b"0000.0000::2026/01/01", "not a registry file"),
+        ("nodes.json", b'[{"Name": "NODE1",', "line 1: the JSON is invalid or truncated"),
+        ("nodes.xml", b"<Objs><Obj>", "the XML is invalid or truncated"),
     ],
 )
 def test_a_file_that_does_not_help_is_refused_with_what_does(tmp_path: Path, name: str, data: bytes, told: str) -> None:
@@ -220,8 +220,8 @@ def test_a_cluster_database_is_enough_for_a_scenario(tmp_path: Path) -> None:
     ]
     scenario = import_cluster(file)
     assert scenario.cluster.nodes == ("NODE1", "NODE2")
-    assert "Nobody told who owns these" in scenario.about
-    with pytest.raises(ClusterError, match="no node's registry was brought"):
+    assert "their owner node was not collected" in scenario.about
+    with pytest.raises(ClusterError, match="no registry data found for any node"):
         audit(file)
 
 
@@ -241,7 +241,7 @@ def test_nothing_is_promised_where_nobody_knows_what_runs_where(
     change.write_text(f'reg add "{KEY.hklm}" /v Port /d 1 /f', encoding="utf-8")
     status, out, err = called(capsys, "runbook", str(change), "--cluster", str(tmp_path / "cluster.hiv"))
     assert (status, out) == (2, "")
-    assert "does not tell where Spooler runs" in err
+    assert "cannot determine the owner node of resource 'Spooler'" in err
 
 
 def test_a_collected_cluster_is_what_a_procedure_is_tried_on(
@@ -253,7 +253,7 @@ def test_a_collected_cluster_is_what_a_procedure_is_tried_on(
     assert called(capsys, "runbook", str(change), "--cluster", str(folder), "--on", "NODE2")[0] == 0
     status, out, err = called(capsys, "runbook", str(change), "--cluster", str(folder), "--on", "NODE1")
     assert (status, "wrong-node" in out) == (1, True)
-    assert "Offline when time starts, as today: Address" in err
+    assert "Offline state because they were not online when collected: Address" in err
     status, _, err = called(capsys, "runbook", str(change), "--cluster", str(tmp_path.parent / "none"))
     assert status == 2
     assert err.count("\n") == 1

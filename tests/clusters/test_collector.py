@@ -135,7 +135,7 @@ def test_what_it_writes_of_the_cluster(tmp_path: Path, monkeypatch: pytest.Monke
 
 def test_it_writes_over_no_other_cluster(tmp_path: Path) -> None:
     small(tmp_path)
-    with pytest.raises(CollectorError, match="holds a cluster already"):
+    with pytest.raises(CollectorError, match="already contains a collected cluster"):
         small(tmp_path)
 
 
@@ -168,7 +168,7 @@ def test_what_changed_on_both_nodes_is_not_said_to_be_an_edit_of_one(tmp_path: P
     )
     jobs, port = audit(tmp_path / "both").findings
     assert (jobs.value, port.value) == ("Jobs", "Port")
-    assert all("look which of the two is meant" in each.why for each in (jobs, port))
+    assert all("Check which value is correct" in each.why for each in (jobs, port))
 
 
 SECRET = {

@@ -173,7 +173,7 @@ def test_a_write_to_an_uncollected_key_is_judged_on_an_assumption(cluster: Scena
         (r"collected: {NODE9: ['HKLM\SOFTWARE\A']}", "unknown node"),
         ("collected: {all: [A]}", "is no key below HKEY_LOCAL_MACHINE"),
         ("groups: {G: {resources: {R: {parameters: {RestartAction: 1}}}}}", "move it to 'properties'"),
-        ("groups: {G: {resources: {R: {parameters: {a: 1, A: 2}}}}}", "a second parameter"),
+        ("groups: {G: {resources: {R: {parameters: {a: 1, A: 2}}}}}", "duplicate parameter"),
     ],
 )
 def test_a_mistake_in_the_new_keys_is_reported(stated: str, problem: str) -> None:

@@ -134,7 +134,7 @@ def divergence(before: str, after: str, seed: int = 5) -> str | None:
 
 def test_a_choice_that_is_no_more_is_named() -> None:
     found = divergence(WINDOWS, WINDOWS.replace("{between: [100ms, 300ms]}", "100ms"))
-    assert found == "choice 'checkpoint_save/R/00000001/1' is not there any more"
+    assert found == "choice 'checkpoint_save/R/00000001/1' no longer exists"
 
 
 def test_a_choice_with_other_bounds_is_named_with_its_time() -> None:
@@ -189,5 +189,5 @@ def test_pinned_choices_are_taken_by_every_run_and_the_others_are_drawn() -> Non
 
 def test_a_pinned_choice_that_is_no_more_is_named() -> None:
     run = failsim.run(failsim.loads(WINDOWS + PINS + "  step/7/1: 3s\n"))
-    assert run.diverged == "choice 'step/7/1' is not there any more"
+    assert run.diverged == "choice 'step/7/1' no longer exists"
     assert run.to_json()["diverged"] == run.diverged

@@ -63,7 +63,7 @@ def test_an_audit_names_its_shell(
     folder = collected(tmp_path, build, "Online")
     (finding,) = failsim.audit(folder).to_json()["findings"]
     assert (finding["shell"], finding["advice"]) == (shell, [line])
-    assert f"type in {name}:\n      {line}\n" in called(capsys, "audit", folder)[1]
+    assert f"run this in {name}:\n      {line}\n" in called(capsys, "audit", folder)[1]
 
 
 def test_an_audit_does_not_suggest_starting_a_failed_resource(tmp_path: Path) -> None:

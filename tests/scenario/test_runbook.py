@@ -138,7 +138,7 @@ MISTAKES = {
     "Enter-PSSession NODE3": "x.txt:1:17: unknown node 'NODE3'",
     r"reg import \\files\changes\port.reg": r"x.txt:1:1: file '\\files\changes\port.reg' not found",
     "": "x.txt:1:1: the file is empty; ",
-    "rem nothing": "x.txt:1:1: has no command; ",
+    "rem nothing": "x.txt:1:1: no commands found; ",
 }
 
 

@@ -101,7 +101,7 @@ def test_a_command_runs_however_it_is_started(cluster, text, port):
     )
     assert values(verdict)["Port"] == port
     unanswered = text.startswith("psexec \\\\NODE1 reg") or text.endswith("<nul")
-    assert [each.why[:25] for each in verdict.passed_over] == ["it asks whether to do it,"] * unanswered
+    assert [each.why[:33] for each in verdict.passed_over] == ["the command asks for confirmation"] * unanswered
 
 
 def test_what_is_set_locally_stays_when_the_script_jumps(cluster):
