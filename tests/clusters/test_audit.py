@@ -59,6 +59,38 @@ def test_the_finding_says_what_to_type(two: Path, capsys: pytest.CaptureFixture[
     assert "Value on NODE2: 81. Expected: 80." in out
 
 
+@pytest.mark.parametrize(
+    ("change", "code", "last", "shown"),
+    [
+        ("none", 3, "INCONCLUSIVE: 2 findings to review.", "INCONCLUSIVE; 2 findings"),
+        ("same", 0, "PASS: the next failover reverts nothing.", "PASS; 0 findings"),
+        (
+            "unread",
+            3,
+            "INCONCLUSIVE: no findings; the collected data is incomplete or conflicting.",
+            "INCONCLUSIVE; 0 findings",
+        ),
+        ("absent", 1, "FAIL: 1 finding to fix before the next failover.", "FAIL; 1 finding"),
+    ],
+)
+def test_the_last_line_agrees_with_the_exit_code(
+    two: Path, capsys: pytest.CaptureFixture[str], change: str, code: int, last: str, shown: str
+) -> None:
+    if change == "same":
+        shutil.copy(two / "NODE1" / "1.reg", two / "NODE2" / "1.reg")
+    elif change == "unread":
+        shutil.rmtree(two / "NODE2")
+    elif change == "absent":
+        shutil.rmtree(two / "NODE1")
+        about = json.loads((two / "cluster.json").read_text())
+        (two / "cluster.json").write_text(json.dumps({**about, "absent": {"NODE1": [str(KEY)]}}))
+    status, out, _ = called(capsys, "audit", str(two))
+    assert (status, out.splitlines()[-1]) == (code, last)
+    result = audit(two)
+    assert repr(result) == f"<audit: {shown}>"
+    assert bool(result.reasons) == (code != 0)
+
+
 @pytest.mark.parametrize("build", [17763, 3790])
 def test_what_is_advised_can_be_typed(tmp_path: Path, build: int) -> None:
     """Each line on the cluster that it is for, old or new: none is refused, or not understood."""

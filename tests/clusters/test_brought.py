@@ -170,7 +170,9 @@ def test_a_checkpoint_that_is_cut_off_is_asked_for_whole(tmp_path: Path) -> None
     for name, key in ("Spooler für Büros", "SOFTWARE\\Contoso\\Pr…"), ("Spooler für B...", str(KEY)):
         cut = as_table([{"Resource": name, "Name": key}])
         (tmp_path / "checkpoints.txt").write_text(cut, encoding="utf-8")
-        with pytest.raises(ClusterError, match=r"Contoso\\Pr.*…' is truncated; use the output of 'Get-ClusterCheckpoint"):
+        with pytest.raises(
+            ClusterError, match=r"Contoso\\Pr.*…' is truncated; use the output of 'Get-ClusterCheckpoint"
+        ):
             read_cluster(tmp_path)
     (tmp_path / "checkpoints.json").write_text(as_json(CHECKPOINTS), encoding="utf-8")
     assert read_cluster(tmp_path).resources[0].checkpoints == (KEY,)

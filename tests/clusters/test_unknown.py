@@ -57,7 +57,7 @@ def test_an_audit_with_a_gap_is_inconclusive(
     assert (status, result["passed"], result["findings"]) == (3, False, [])
     assert reason in result["inconclusive"][0]
     page = audit_page(audit(tmp_path))
-    assert "PROD: inconclusive" in page
+    assert "INCONCLUSIVE" in page
     assert reason in page
 
 

@@ -141,7 +141,7 @@ def test_a_choice_with_other_bounds_is_named_with_its_time() -> None:
     found = divergence(WINDOWS, WINDOWS.replace("[10s, 20s]", "[10s, 11s]"))
     assert found is not None
     assert found.startswith("choice 'step/1/1' was 1")
-    assert found.endswith(" and lies between 10s and 11s now")
+    assert found.endswith(", but must now be between 10s and 11s")
 
 
 def test_wider_bounds_change_nothing() -> None:

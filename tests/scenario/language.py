@@ -556,7 +556,10 @@ QUORUM = [
     refused("Set-ClusterQuorum", "requires exactly one of -NodeMajority"),
     refused("Set-ClusterQuorum -NodeMajority -NoWitness", "requires exactly one of"),
     refused("Set-ClusterQuorum -CloudWitness", "use -FileShareWitness"),
-    *(refused(f"Set-ClusterQuorum -{each} x", "use -FileShareWitness") for each in ("AccountName", "Endpoint", "AccessKey")),
+    *(
+        refused(f"Set-ClusterQuorum -{each} x", "use -FileShareWitness")
+        for each in ("AccountName", "Endpoint", "AccessKey")
+    ),
     Row(WEIGHT, "1", profile="wsfc"),
     Row(WEIGHT, "0", before=(f"{WEIGHT} = 0",), profile="wsfc"),
     Row(

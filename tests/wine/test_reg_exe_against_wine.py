@@ -28,12 +28,12 @@ KINDS = {
     "done": "completed successfully|Result Compared",
     "absent": "[Uu]nable to find the specified|was not found|Error opening the file|' not found; |as a hive:",
     "type": "Unsupported registry data type|unknown type",
-    "data": "must be followed by a valid|is no number|does not fit|are no bytes in hex"
+    "data": "must be followed by a valid|must be a number|invalid binary data"
     "|REG_MULTI_SZ cannot contain|is out of range for",
-    "key": "Invalid (system|registry) key|remote machine|is no key below|local machine|no such node|unknown node"
-    "|parameter is incorrect|access or create the specified",
-    "syntax": "Invalid (syntax|command line|option)|has no switch|stands twice|nothing follows|needs a "
-    "|too many|exclude|unknown operation|reg what|separator|needs data",
+    "key": "Invalid (system|registry) key|remote machine|is not a key under|is outside HKEY|local computer"
+    "|no such node|unknown node|parameter is incorrect|access or create the specified",
+    "syntax": "Invalid (syntax|command line|option)|has no switch|more than once|missing (value|argument)"
+    "|unexpected argument|cannot be used|unknown reg operation|missing operation|separator|missing data",
 }
 """What a message is about, by what it says; the first that matches."""
 
