@@ -247,7 +247,7 @@ def test_results_draw_into_new_figures_as_runs_do(monkeypatch: pytest.MonkeyPatc
     for result in (failsim.sweep(RACE, seeds=5), failsim.check(RACE), failsim.loss_map(RACE, "edit", "step/2")):
         ax = result.plot()
         assert ax.figure.number in plt.get_fignums()
-        assert ax.get_title(loc="left").startswith("An edit and a power loss race")
+        assert ax.get_title(loc="left").startswith("An edit survives a power loss")
     plt.close("all")
 
 
