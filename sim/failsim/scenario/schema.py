@@ -208,7 +208,7 @@ CLUSTER = _object(
             "for a collected cluster: the keys that were read completely, by node name or 'all'. The content of "
             "other keys is unknown",
         ),
-        "starts_at": {**CLOCK, "description": "the time of day at the start, such as '22:00' (default: 00:00)"},
+        "starts_at": {**CLOCK, "description": "the time of day at the start, from '00:00' (the default) to '23:59'"},
         "clocks": _map(NODE_CLOCK, "inaccurate clocks, by node name"),
         "groups": _map({"anyOf": [GROUP, {"type": "null"}]}, "the roles (resource groups), by name"),
         "networks": _map(

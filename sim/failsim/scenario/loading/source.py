@@ -125,7 +125,9 @@ class Source:
     def _bytes(self, item: Item, name: str, *, is_input: bool) -> bytes | None:
         parts = PureWindowsPath(name)
         if parts.is_absolute() or parts.drive or parts.root or ".." in parts.parts or not parts.parts:
-            raise self.fail(item, f"file {quoted(name)} must be in the scenario's folder; use a relative path")
+            raise self.fail(
+                item, f"file {quoted(name)} must be in the scenario's folder; copy it there and update the path"
+            )
         if self.folder is None:
             return None
         try:
