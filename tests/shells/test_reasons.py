@@ -32,6 +32,6 @@ def test_reason_and_remedy(text: str, why: str, remedy: str) -> None:
 
 
 def test_a_scenario_step_that_needs_an_edit_reports_the_edit() -> None:
-    step = f"1..2 | ForEach-Object {{ Set-ItemProperty HKLM\\{KEY} Port $_ }}"
-    with pytest.raises(failsim.ScenarioError, match="not as a registry key; start the path with HKLM:"):
+    step = r"C:\Windows\SysWOW64\cmd.exe /c ver"
+    with pytest.raises(failsim.ScenarioError, match="are not supported; use a 64-bit shell"):
         failsim.loads(f"scenario: x\ncluster: {{nodes: [A]}}\nsteps:\n  - on: A\n    do: {step}\n")
