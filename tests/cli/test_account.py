@@ -49,8 +49,9 @@ def test_a_report_has_the_whole_account(report):
 
 def test_a_script_that_reaches_no_edit_is_not_said_to_have_none():
     result = runbook("a.ps1", f"if ($false) {{ {SET.format(1)} }}")
-    assert (result.exit_code, result.stdout.splitlines()[-1]) == (0, "The script changed nothing: line 1 did not run.")
-    assert runbook("a.ps1", "Get-Date").stdout.splitlines()[-1].startswith("No line writes to a registry")
+    assert result.exit_code == 0
+    assert result.stdout.splitlines()[-1] == "PASS: the script changed nothing: line 1 did not run."
+    assert runbook("a.ps1", "Get-Date").stdout.splitlines()[-1].startswith("PASS: no line changes the registry")
 
 
 def test_a_finding_in_a_called_file_names_that_file_and_line():
@@ -59,7 +60,7 @@ def test_a_finding_in_a_called_file_names_that_file_and_line():
     def shown(*options):
         return runbook("a.ps1", "\n& .\\Inner.ps1", *options).stdout
 
-    assert "Inner.ps1 line 3 (called from line 2) is lost" in shown()
+    assert shown().startswith("Inner.ps1:3: lost (offline-edit): Port = 2 reverts to 1 (called from a.ps1 line 2)\n")
     for how in ((), ("--check",)):
         assert shown("--format", "lines", *how).startswith("Inner.ps1:3:1: lost: ")
     (place,) = json.loads(shown("--format", "sarif"))["runs"][0]["results"][0]["locations"]

@@ -46,7 +46,7 @@ def called(capsys, tmp_path, text, command, *arguments):
 )
 def test_it_is_said_once_and_nothing_is_decided(capsys, tmp_path, text, call):
     status, out = called(capsys, tmp_path, text, *call.split())
-    assert (status, out.count("line 1 was not run"), "✓" in out) == (3, 1, False)
+    assert (status, out.count("line 1 was not analyzed"), "PASS" in out) == (3, 1, False)
     assert json.loads(called(capsys, tmp_path, text, *call.split(), "--json")[1])["passed"] is None
 
 
@@ -64,7 +64,7 @@ def test_a_failure_stays_one():
 def test_a_notebook_says_it():
     late = failsim.loads(LATE)
     for each in (failsim.run(late), failsim.sweep(late, seeds=2)):
-        assert "Not decided: line 1 was not run" in each._repr_html_()
+        assert "Not decided: line 1 was not analyzed" in each._repr_html_()
 
 
 def test_a_sweep_names_the_first_seed_and_only_its_own(tmp_path):

@@ -11,8 +11,7 @@ from pathlib import Path
 import failsim
 import pytest
 from failsim.cli import main
-from failsim.report.runbook import show_runbook
-from failsim.report.terminal import replay
+from failsim.report.runbook import Context, show_runbook
 from rich.console import Console
 
 from tests.library import ROOT, RUNBOOKS, rehearsed, scenario
@@ -35,10 +34,9 @@ def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, st
 def test_the_line_that_is_undone_is_named_with_one_fix(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, err = called(capsys, TIDY, *ONLINE)
     assert (status, err) == (1, "")
-    assert "30s from line to line, then NODE1 loses power" in " ".join(out.split())
-    assert out.index("line 7 LOST (offline-edit)") < out.index("line 7 is lost") < out.index("Fix: ")
-    assert "Instead, type" not in out
-    assert Path(TIDY).read_text(encoding="utf-8").splitlines()[6] in " ".join(out.partition("is lost")[2].split())
+    assert "30 s between lines, and a failover after the last line (NODE1 loses power)" in " ".join(out.split())
+    assert out.startswith(f"{TIDY}:7: lost (offline-edit): Port = 8080 reverts to 80\n")
+    assert (out.count("Fix: "), "reg add" in out) == (1, False)
 
 
 def test_a_step_below_a_pasted_prompt_is_no_output_of_it(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
@@ -49,14 +47,14 @@ def test_a_step_below_a_pasted_prompt_is_no_output_of_it(capsys: pytest.CaptureF
         encoding="utf-8",
     )
     status, out, _ = called(capsys, str(ticket), *ONLINE)
-    assert (status, "line 5 is lost" in out) == (1, True)
+    assert (status, f"{ticket}:5: lost" in out) == (1, True)
 
 
 def test_what_survives_is_status_0_also_in_every_schedule(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, _ = called(capsys, SAFE, *ONLINE)
-    assert (status, "every change survives the failover" in out) == (0, True)
+    assert (status, "PASS: 1 registry change survives a failover" in out) == (0, True)
     status, out, _ = called(capsys, SAFE, *ONLINE, "--check")
-    assert (status, "line 5 is ALWAYS KEPT" in out) == (0, True)
+    assert (status, f"{SAFE}:5: kept: " in out) == (0, True)
 
 
 def test_the_advice_in_place_of_the_line_cures_the_procedure(tmp_path: Path) -> None:
@@ -114,7 +112,7 @@ def test_what_needs_a_file_beside_it_is_run_and_not_written(capsys: pytest.Captu
     assert called(capsys, str(tmp_path / "x.txt"), *ONLINE)[0] == 0
     status, out, err = called(capsys, str(tmp_path / "x.txt"), *ONLINE, "--scenario", str(tmp_path / "my.yaml"))
     assert (status, out) == (2, "")
-    assert "reads files beside it" in err
+    assert "reads other files" in err
 
 
 REG_ADD = f"reg add {SPOOLER} /v Port /t REG_DWORD /d 8080 /f"
@@ -140,7 +138,7 @@ def test_a_script_comes_to_the_same_as_a_scenario_and_in_a_check(
         assert (again.to_json()["writes"], again.passed) == (writes, status == 0)
     checked, out, err = called(capsys, str(file), *ONLINE, "--check", "--at-most", "50")
     assert (checked, err) == (status, "")
-    assert "ALWAYS" in out
+    assert "in every possible timing" in out
 
 
 PLAIN = {
@@ -188,21 +186,21 @@ def test_words_around_the_steps_take_no_promise_away(
 ) -> None:
     (tmp_path / "x.txt").write_text(PLAIN[kind])
     status, out, _ = called(capsys, str(tmp_path / "x.txt"), *ONLINE)
-    assert (status, "every change survives" in out) == (0, True), out
+    assert (status, "PASS: 1 registry change survives" in out) == (0, True), out
 
 
 def test_a_step_that_is_not_run_takes_the_promise_away(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     (tmp_path / "x.txt").write_text(f"1. Put the Spooler into maintenance.\n2. On NODE1: {REG_ADD}\n")
     status, out, _ = called(capsys, str(tmp_path / "x.txt"), *ONLINE)
-    assert (status, "every change survives" in out) == (3, False)
-    assert "line 1 was not run: Put the Spooler into maintenance." in " ".join(out.split())
+    assert (status, "PASS" in out) == (3, False)
+    assert "x.txt:1: not analyzed: Put the Spooler into maintenance." in " ".join(out.split())
 
 
 def test_where_nothing_is_written_nothing_is_praised(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     (tmp_path / "x.txt").write_text(f"reg query {SPOOLER}")
     status, out, _ = called(capsys, str(tmp_path / "x.txt"), *ONLINE)
     assert status == 0
-    assert "No line writes to a registry" in out
+    assert "PASS: no line changes the registry" in out
     assert "survives" not in out
 
 
@@ -217,9 +215,11 @@ def test_a_later_line_may_replace_an_earlier_one() -> None:
 @pytest.mark.parametrize("path", RUNBOOKS, ids=lambda path: path.stem)
 def test_it_fits_the_terminal(path: Path, width: int) -> None:
     out = io.StringIO()
-    show_runbook(failsim.run(rehearsed(path)), Console(file=out, width=width, highlight=False))
-    for line in out.getvalue().splitlines():
-        assert len(line) <= width or re.match("      ", line) or " " not in line.strip(), line
+    found = rehearsed(path)
+    context = Context(file="FILE", scenario=found, timeline=True)
+    show_runbook(failsim.run(found), context, Console(file=out, width=width, highlight=False))
+    for line in out.getvalue().splitlines()[:-1]:  # findings, commands and the last line are never wrapped
+        assert len(line) <= width or re.match("      |FILE:|  Hint: ", line) or " " not in line.strip(), line
 
 
 def test_a_check_of_a_script_tells_of_each_line(tmp_path):
@@ -256,7 +256,7 @@ def test_the_corrected_text_is_printed_alone_and_loses_nothing(
     assert called(capsys, change, *ONLINE)[0] == 1
     assert called(capsys, str(fixed), *ONLINE, "--check")[0] == 0
     proved, same, err = called(capsys, change, *ONLINE, "--fix", "--check")
-    assert (proved, same, err.splitlines()[-1].startswith("proved: ")) == (0, out, True)
+    assert (proved, same, err.splitlines()[-1].startswith("PASS: with the fix, ")) == (0, out, True)
 
 
 @pytest.mark.parametrize(
@@ -268,7 +268,7 @@ def test_the_corrected_text_is_printed_alone_and_loses_nothing(
         (
             "b.txt",
             "Hurl Spooler.\n\nreg add HKLM\\SOFTWARE\\Contoso\\Spooler /v Port /t REG_DWORD /d 1 /f",
-            "// NOT DECIDED: what line 2 ",
+            "// NOT VERIFIED: line 2 ",
             3,
         ),
     ],
@@ -323,7 +323,7 @@ def test_a_page_shows_it_to_whoever_approves_it(
     assert "<ins>Set-ItemProperty $key Port 8080</ins>" in text
     assert "one run" in text
     assert called(capsys, change, *ONLINE, "--check", "--page", str(page))[0] == 1
-    assert "Explored: writes: line 3" in page.read_text(encoding="utf-8")
+    assert "Result of --check: writes: line 3" in page.read_text(encoding="utf-8")
 
 
 def test_a_check_proves_nothing_where_a_line_was_not_run(capsys, tmp_path):
@@ -332,8 +332,8 @@ def test_a_check_proves_nothing_where_a_line_was_not_run(capsys, tmp_path):
     cluster = str(ROOT / "scenarios" / "offline-edit.yaml")
     for more in ((), ("--check",)):
         status, out, err = called(capsys, str(tmp_path / "x.txt"), "--cluster", cluster, "--pace", "30s", *more)
-        assert (status, err, "line 1 was not run" in out) == (3, "", True), out
-        assert "\u2713" not in out
+        assert (status, err, "x.txt:1: not analyzed" in out) == (3, "", True), out
+        assert "PASS" not in out
 
 
 @pytest.mark.parametrize("name", ["change.txt", "change.cmd", "change.ps1"])
@@ -348,8 +348,8 @@ def test_what_an_import_leaves_out_is_said_whoever_types_it(
     status, _, err = called(capsys, str(tmp_path / name), *ONLINE)
     err = err.replace("Change.REG", "change.reg")
     assert status == 0
-    assert "change.reg:3:1: a key of HKEY_CURRENT_USER left out: no cluster takes them along" in err
-    assert "change.reg:7:14: passed over: " in err
+    assert "change.reg:3:1: ignored 1 key under HKEY_CURRENT_USER; checkpoints cover only HKLM" in err
+    assert "change.reg:7:14: line skipped: " in err
 
 
 def test_what_is_corrected_for_another_cluster_is_said(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
@@ -357,15 +357,7 @@ def test_what_is_corrected_for_another_cluster_is_said(capsys: pytest.CaptureFix
     file.write_text(r"reg add HKLM\SOFTWARE\Harbour\FaxQueue /v Retries /t REG_DWORD /d 5 /f", encoding="utf-8")
     status, out, err = called(capsys, str(file), *ONLINE, "--fix")
     assert (status, out.count("reg add")) == (0, 2)
-    assert err.endswith(f"{file}: No node has anything of HKLM\\SOFTWARE\\Harbour: is this the right cluster?\n")
-
-
-@pytest.mark.parametrize("terminal", [True, False])
-def test_a_token_that_holds_a_whole_cluster_does_not_fill_the_terminal(terminal: bool) -> None:
-    token, out = "fs1-" + "a" * 2_000, io.StringIO()
-    replay(Console(file=out, force_terminal=terminal, no_color=True), token)
-    assert (token in out.getvalue()) is not terminal
-    assert ("2,004 characters" in out.getvalue()) is terminal
+    assert f"{file}: HKLM\\SOFTWARE\\Harbour does not exist on any node. Is this the right cluster?\n" in err
 
 
 THANKS = "Thanks a lot, and have a nice weekend."
@@ -383,7 +375,7 @@ def test_what_was_taken_for_talk_stands_with_the_verdict(capsys, ticket, tmp_pat
     page = tmp_path / "ticket.html"
     status, out, _ = called(capsys, ticket, *ONLINE, *more, "--page", str(page))
     assert status == 0
-    assert f"  line 1: New port\n  line 5: {THANKS}\n" in out.partition("Taken for talk")[2]
+    assert f"  line 1: New port\n  line 5: {THANKS}\n" in out.partition("Ignored as commentary")[2]
     assert re.search(rf"{THANKS}.*>talk<(?s:.*)read lines 1, 5\.", page.read_text(encoding="utf-8"))
     document = json.loads(called(capsys, ticket, *ONLINE, *more, "--json")[1])
     assert document["taken_for_talk"] == [{"line": 1, "text": "New port"}, {"line": 5, "text": THANKS}]
@@ -392,11 +384,11 @@ def test_what_was_taken_for_talk_stands_with_the_verdict(capsys, ticket, tmp_pat
 @pytest.mark.parametrize("more", [("--fix",), ("--fix", "--check"), ("--format", "lines"), ("--format", "sarif")])
 def test_talk_is_a_note_where_standard_output_is_for_something_else(capsys, ticket, more):
     status, out, err = called(capsys, ticket, *ONLINE, *more)
-    assert (status, "for talk" in out) == (0, False)
-    assert f"{ticket}:5:1: note: taken for talk: {THANKS}\n" in err
+    assert (status, "commentary" in out) == (0, False)
+    assert f"{ticket}:5:1: note: ignored as commentary: {THANKS}\n" in err
 
 
 def test_commands_alone_have_no_talk(capsys, change):
     for file in (SAFE, change):
-        assert "for talk" not in called(capsys, file, *ONLINE)[1]
+        assert "commentary" not in called(capsys, file, *ONLINE)[1]
         assert "taken_for_talk" not in json.loads(called(capsys, file, *ONLINE, "--json")[1])

@@ -27,14 +27,14 @@ def doubtful(tmp_path, monkeypatch):
 @pytest.mark.parametrize("files", [1, 2])
 def test_run_names_the_line(files):
     told = call("run" + " scenarios/a.yaml" * files)
-    assert "line 2 is in doubt" in told.output
-    assert "\N{CHECK MARK}" not in told.output
+    assert "line 2 was not fully analyzed" in told.output
+    assert told.output.splitlines()[-1].startswith("INCONCLUSIVE: ")
 
 
 def test_reports_name_it():
     call("report scenarios/a.yaml --out out")
     for pattern in ("*.md", "*.xml"):
-        assert "line 2 is in doubt" in next(Path("out").glob(pattern)).read_text("utf-8")
+        assert "line 2 was not fully analyzed" in next(Path("out").glob(pattern)).read_text("utf-8")
     assert 'class="outcome failed">in doubt' in Path("a.html").read_text("utf-8")
 
 
@@ -42,7 +42,7 @@ def test_pytest_does_not_pass_it():
     command = [sys.executable, "-m", "pytest", "-o", "failsim_scenarios=scenarios", "scenarios"]
     ran = subprocess.run(command, capture_output=True, check=False)
     assert ran.returncode == 1
-    assert b"line 2 is in doubt" in ran.stdout
+    assert b"line 2 was not fully analyzed" in ran.stdout
 
 
 def test_the_page_does_not_say_that_all_survives_where_a_check_has_found_a_loss():
@@ -50,4 +50,4 @@ def test_the_page_does_not_say_that_all_survives_where_a_check_has_found_a_loss(
     assert call("runbook edit.txt --cluster cluster.yaml --check --disturbed --page b.html").exit_code == 1
     page = Path("b.html").read_text("utf-8")
     assert "Every change survives" not in page
-    assert "Meanwhile, " in page
+    assert " during the procedure: " in page

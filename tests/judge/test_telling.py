@@ -33,8 +33,8 @@ def test_the_terminal_shows_what_a_command_answers_that_only_asks() -> None:
 
 
 def test_a_save_is_told_with_its_key_where_a_resource_has_several() -> None:
-    assert "version 2 of Two saved" in shown(CLUSTER)
-    assert "version 2 saved" in shown(CLUSTER.replace(r"'SOFTWARE\App\One', ", ""))
+    assert "checkpoint of Two saved with Port" in shown(CLUSTER)
+    assert "checkpoint saved" in shown(CLUSTER.replace(r"'SOFTWARE\App\One', ", ""))
 
 
 def test_a_golden_verdict_holds_to_facts_and_not_to_sentences() -> None:
