@@ -278,7 +278,7 @@ def test_a_link_out_of_a_collected_folder_is_not_followed(name):
     link(f"coll/{name}", "outside")
     cluster = read_cluster("coll")
     assert (len(cluster.unread), cluster.registry["NODE2"].tops) == (1, [])
-    assert "link that leads out" in cluster.unread[0].why
+    assert "links that point outside" in cluster.unread[0].why
 
 
 def test_a_zip_with_backslashes_is_read_as_its_folder():
@@ -304,7 +304,7 @@ def test_a_damaged_zip_is_an_error_that_says_so():
 
 
 @pytest.mark.parametrize(
-    ("name", "cause"), [("../a.reg", "leads out"), ("NODE1\\a.reg", "two different"), ("b.reg", "200 times its size")]
+    ("name", "cause"), [("../a.reg", "points outside"), ("NODE1\\a.reg", "two different"), ("b.reg", "200 times its size")]
 )
 def test_a_zip_that_is_unsafe_or_ambiguous_is_refused(call, monkeypatch, name, cause):
     monkeypatch.setattr(collected_folder, "EXPANDS_FREELY", 1000)
@@ -329,7 +329,7 @@ def test_lists_that_were_saved_for_excel_are_read_and_an_unreadable_one_is_named
     cluster = read_cluster("coll")
     assert (cluster.nodes[0].state, cluster.resources[0].state) == ("Up", "Online")
     save({"coll/resources.csv": b'[{"Name": '})
-    with pytest.raises(failsim.ClusterError, match=r"resources\.csv: line 1: the JSON is damaged"):
+    with pytest.raises(failsim.ClusterError, match=r"resources\.csv: line 1: the JSON is invalid"):
         read_cluster("coll")
 
 

@@ -130,7 +130,7 @@ HEADER = "Windows Registry Editor Version 5.00\n\n"
         (("from-reg", "long.reg", "--out", "o"), "long.reg: a key name has 300 characters; the limit is 255"),
         (
             ("from-reg", "x.reg", "--out", "no/o"),
-            "no/o: cannot be written: No such file or directory; name a file in a folder",
+            "no/o: cannot be written: No such file or directory; choose a file in an existing",
         ),
         (("from-reg", "x.reg", "--out", "is-a-folder"), "is-a-folder: cannot be written: "),
         (("from-reg", "x.reg"), "failsim: Missing option '--out'; see 'failsim hive from-reg --help'"),

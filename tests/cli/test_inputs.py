@@ -87,11 +87,11 @@ WRONG = {
     "a variable without a value": ("a.cmd", ["--env", "PORT"], "expected NAME=VALUE"),
     "a variable without a name": ("a.cmd", ["--env", "=1"], "not a variable name"),
     "bytes that are no text": ("a.cmd", ["--env", "A=\udcff"], "not valid text"),
-    "the computer's name": ("a.cmd", ["--env", "ComputerName=NODE2"], "is the node that runs the script"),
+    "the computer's name": ("a.cmd", ["--env", "ComputerName=NODE2"], "set to the node that runs the script"),
     "a modelled program": ("a.cmd", ["--harmless", r"C:\Windows\System32\REG.exe"], "cannot be skipped"),
     "an alias of a modelled cmdlet": ("a.ps1", ["--harmless", "sp"], "cannot be skipped"),
-    "a whole command line": ("a.cmd", ["--harmless", "msiexec /qn"], "give one command name"),
-    "a wildcard": ("a.ps1", ["--harmless", "Set-*"], "give one command name"),
+    "a whole command line": ("a.cmd", ["--harmless", "msiexec /qn"], "specify one command name"),
+    "a wildcard": ("a.ps1", ["--harmless", "Set-*"], "specify one command name"),
 }
 
 
@@ -141,7 +141,7 @@ def test_the_library_takes_the_same():
     run = failsim.run(failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=text, **inputs))
     assert (run.passed, port(run.to_json())) == (True, 8080)
     assert {"8000", "Go", "Q=80", "Send-Note"} <= {each.text for each in run.assumptions}
-    with pytest.raises(ValueError, match="must be a list of words"):
+    with pytest.raises(ValueError, match="must be a list of strings"):
         failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=text, arguments="-P 1")
 
 

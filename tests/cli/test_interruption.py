@@ -37,11 +37,11 @@ MANY = 1_500
 PATIENCE = 60
 """Seconds for what takes one where nobody else computes."""
 
-ANEW = "nothing is complete; the same call begins anew"
+ANEW = "there is no result; run the command again to start over"
 
 CALLS = {
     "run": (("run", EDIT, *OPEN_END), "--until TIME ends it earlier"),
-    "run several": (("run", EDIT, "long.yaml", "--naive"), "1 of 2 scenarios are complete; go on with long.yaml"),
+    "run several": (("run", EDIT, "long.yaml", "--naive"), "1 of 2 scenarios finished; continue with long.yaml"),
     "stream": (("run", EDIT, *OPEN_END, "--stream", "out.jsonl"), "--until TIME ends it earlier"),
     "check": (("check", "wide.yaml", "--jobs", "1"), "; the check is incomplete"),
     "check, two": (("check", "wide.yaml", "--jobs", "2", "--page", "out.html"), "; the check is incomplete"),
@@ -136,7 +136,7 @@ def test_it_says_what_is_complete_and_what_to_do(name: str, to_all: bool, folder
             os.killpg(command.pid, signal.SIGKILL)
     assert command.returncode == 130, err.decode()
     *before, last = err.decode().splitlines()
-    told = (" schedules explored, ", ": written")  # how far it is, each half minute, and the page
+    told = (" timings checked, ", ": written")  # how far it is, each half minute, and the page
     assert all(any(each in line for each in told) for line in before), err.decode()
     assert ": interrupted: " in last
     assert says in last

@@ -44,8 +44,8 @@ def test_a_replay_that_diverges_says_where_and_is_not_decided(capsys: pytest.Cap
     status, out, err = called(capsys, "replay", token, other, "--json")
     changed, diverged = err.splitlines()
     assert status == 3
-    assert changed == f"{other}: is not the scenario that the token was made of; its digest is another"
-    assert diverged.startswith(f"{other}: diverged: choice '")
+    assert changed == f"{other}: warning: this scenario differs from the one that the token was created from"
+    assert diverged.startswith(f"{other}: the replay diverged: choice '")
     assert json.loads(out)["diverged"] in diverged
 
 

@@ -104,7 +104,7 @@ WRONG = [
     (("report", "--out", "x"), "Missing argument"),
     (("report", "no-such.yaml", "--out", "x"), "file not found"),
     (("report", str(EDIT), *PLAIN, "--out", str(EDIT)), "cannot be written"),
-    (("report", str(EDIT), *PLAIN, "--out", str(EDIT / "x")), "name a folder that can be made"),
+    (("report", str(EDIT), *PLAIN, "--out", str(EDIT / "x")), "choose another folder"),
     (("report", str(EDIT), "--form", "pdf", "--out", "x"), "'pdf' is not one of"),
     (("run", str(EDIT), "--report", str(EDIT)), "cannot be written"),
 ]
@@ -132,5 +132,5 @@ def test_without_matplotlib_the_extra_is_named(tmp_path: Path) -> None:
     assert "pip install matplotlib" in MISSING
     assert not (tmp_path / "a").exists()
     every = without_matplotlib("report", str(EDIT), "--out", str(tmp_path / "b"))
-    assert (every.returncode, every.stderr) == (0, f"failsim: no figures: {MISSING}\n")
+    assert (every.returncode, every.stderr) == (0, f"failsim: figures were skipped: {MISSING}\n")
     assert len(every.stdout.split()) == 4

@@ -9,7 +9,8 @@ from pathlib import Path
 import failsim
 import pytest
 from failsim.report.markdown import markdown
-from failsim.report.terminal import console, show
+from failsim.report.scenario_result import show
+from failsim.report.terminal import console
 
 from tests.library import ROOT
 
@@ -67,7 +68,7 @@ def test_what_fared_alike_is_told_once(tidy: failsim.Run) -> None:
     out = io.StringIO()
     show(tidy, console(out, width=100))
     for text in (out.getvalue(), markdown(tidy)):
-        assert f"to 0 on NODE1, and {MANY - 1} more by the same command." in " ".join(text.split())
+        assert f"to 0 on NODE1, and made {MANY - 1} more changes with the same command." in " ".join(text.split())
         assert "Printer7" not in text
         assert len(text.splitlines()) < 60
 

@@ -7,12 +7,11 @@ from typing import Any
 
 from failsim.history.account import Location
 from failsim.history.expect import PROCEDURE, Expect
-from failsim.history.verdict import Fate
 from failsim.judge.telling import DEFAULT_TIMING, choice, seconds
 from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.report.explored import conclude, fate_style, is_expected_loss, show_left
-from failsim.report.summary import Tokens, counted
-from failsim.report.terminal import command, replay, say, signs
+from failsim.report.summary import Tokens
+from failsim.report.terminal import command, say, signs
 from rich.console import Console
 
 Document = dict[str, Any]
@@ -149,49 +148,3 @@ def _outcome(document: Document, tokens: Tokens, out: Console) -> None:
 def _where(entry: Document) -> str:
     called = "called_file" in entry
     return str(Location(entry["called_line"], entry["called_file"]) if called else Location(entry["line"]))
-
-
-def show_disturbed(documents: dict[str, Document], out: Console) -> None:
-    """What comes of the change where it is disturbed at any time, by one thing at a time: from a check of each."""
-    sign = signs(out)
-    out.print()
-    say(out, "Disturbed at any time, by one thing at a time:", style="bold")
-    for what, document in documents.items():
-        of = _count(document["schedules"])
-        if document["passed"]:
-            say(out, f"{sign['ok']} {what}: nothing is lost, {of}", style="green", hang=2)
-            continue
-        if document["passed"] is None:
-            say(out, f"{what}: nothing is lost so far, {of}", style="yellow", hang=2)
-        else:
-            say(out, f"{sign['bad']} {what}:", style="bold red", hang=2)
-        gone = [
-            (label, fate, shown)
-            for label, writes in document["writes"].items()
-            for fate, shown in writes["fates"].items()
-            if not all(each.survives or each is Fate.REJECTED for each in map(Fate, fate.split("+")))
-        ]
-        for label, fate, shown in gone:
-            _disturbed(label, fate, shown, of, out)
-        if not gone and document["counterexample"]:  # such as a superseded write that hides a loss
-            for failure in document["failures"]:
-                say(out, failure, indent=2, hang=2)
-            replay(out, document["counterexample"], indent=4)
-        for label, writes in document["writes"].items():
-            if writes["without"]:
-                say(
-                    out, f"{label} makes no write in {writes['without']:,} of {of}: look what it said", indent=2, hang=2
-                )
-        for left in document["left"]:
-            say(out, f"Not decided: {left}", indent=2, style="yellow", hang=2)
-
-
-def _disturbed(label: str, fate: str, shown: Document, of: str, out: Console) -> None:
-    say(out, f"{label} is {fate.upper()} in {shown['schedules']:,} of {of}; the shortest:", indent=2, hang=2)
-    for line in shown["departures"]:
-        say(out, f"{signs(out)['arrow']} {line}", indent=4, hang=2)
-    replay(out, shown["replay"], indent=4)
-
-
-def _count(number: int) -> str:
-    return counted(number, "timing")

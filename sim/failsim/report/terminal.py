@@ -44,9 +44,6 @@ NARROW = 64
 CELL = 1_000
 """The timeline shows this many characters of a command or value."""
 
-LONG = 600
-"""A token of more characters is not shown whole on a terminal."""
-
 
 class _Console(Console):
     def on_broken_pipe(self) -> None:
@@ -105,9 +102,6 @@ def subtitle(verdict: Verdict) -> str:
     return f"{file}{nodes}, {settings}, {clock(verdict.ended_at)} simulated"
 
 
-NOTHING_EXPECTED = "Nothing was expected; 'expect:' in the scenario says what must hold."
-
-
 def show_conditions(conditions: Iterable[OwnerCondition], out: Console) -> None:
     """The owners on which a pass depends, each with the guard to add."""
     for condition in conditions:
@@ -131,15 +125,6 @@ def command(out: Console, text: str, *, indent: int = 6) -> None:
     out.print(Text(" " * indent + printable(text, out), style="bold cyan"), soft_wrap=True)
     if printable(text, out).split() != text.split():
         say(out, "Do not copy the line above: this console cannot show it exactly. Use --json.", indent=indent)
-
-
-def replay(out: Console, token: str, *, indent: int = 6) -> None:
-    """How to repeat a run. Where its token would fill the screen, since a whole cluster is in it, where that stands."""
-    if out.is_terminal and len(token) > LONG:
-        command(out, f"failsim replay {token[:20]}...", indent=indent)
-        say(out, f"(its {len(token):,} characters hold the whole cluster: --json has them)", indent=indent, hang=1)
-    else:
-        command(out, f"failsim replay {token}", indent=indent)
 
 
 def printable(text: str, out: Console) -> str:
