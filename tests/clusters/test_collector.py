@@ -162,7 +162,7 @@ def test_what_changed_on_both_nodes_is_not_said_to_be_an_edit_of_one(tmp_path: P
     """Only keys have times: what is new on the host looks as if it had been taken away elsewhere."""
     small(tmp_path / "one")
     (finding,) = audit(tmp_path / "one").findings
-    assert "Port was changed on NODE2 after" in finding.why
+    assert "Port was changed on NODE2 while Spooler was not running there" in finding.why
     small(
         tmp_path / "both", more=f"  - {{at: +1min, on: NODE1, do: 'reg add {KEY.hklm} /v Jobs /t REG_DWORD /d 7 /f'}}"
     )
