@@ -31,7 +31,7 @@ linkcheck_ignore = [r"https?://.*"]
 
 
 def examples(_app: Any, _command: Any, lines: list[str]) -> None:
-    """Show what stands below a command's help as it is typed: a `*` there is no emphasis."""
+    """Show a command's epilog as a literal block, so that a `*` in it is not emphasis."""
     if lines:
         lines[:] = ["::", "", *(f"    {line.removeprefix('| ')}" for line in lines)]
 

@@ -1,11 +1,12 @@
 """The reference pages that are made from what the program itself knows: schema, commands, events, profiles, ledger.
 
-`python sim/docs/generated.py` writes them anew; tests/snapshots/test_documents.py says when that is due.
+`python sim/docs/generated.py` regenerates them; tests/snapshots/test_documents.py says when that is due.
 """
 
 from __future__ import annotations
 
 import inspect
+import re
 from collections.abc import Iterable, Iterator
 from itertools import groupby
 from pathlib import Path
@@ -47,7 +48,7 @@ KNOWN = (
     (schema.OR_ABSENT, "registry data, or `null` for a missing value"),
     (schema.ALLOWED, "number, string, list of these, `null` or `{between: [1, 9]}`"),
 )
-"""What stands in many places, in words."""
+"""Descriptions of the schemas that many keys share."""
 
 
 def language() -> str:
@@ -102,7 +103,7 @@ def _deeper(key: str, found: dict[str, Any]) -> Iterator[tuple[str, dict[str, An
 
 
 def _takes(found: dict[str, Any]) -> str:
-    """In words, what may stand there."""
+    """Describe the values that a schema accepts."""
     for known, words in KNOWN:
         if found == known:
             return words
@@ -114,7 +115,7 @@ def _takes(found: dict[str, Any]) -> str:
         return " or ".join(dict.fromkeys(_takes(each) for each in found["anyOf"]))
     if found.get("type") == "array":
         items = found.get("items", {})
-        return f"list of {_takes(items)}"
+        return "list of " + re.sub(r"\b(string|integer|mapping|time|list)(?= o[rf] |$)", r"\1s", _takes(items))
     if found.get("type") == "object":
         return "mapping"
     if found.get("pattern") == PATTERN:
