@@ -56,7 +56,7 @@ def test_the_finding_says_what_to_type(two: Path, capsys: pytest.CaptureFixture[
     assert port["advice"] == [r'reg add "\\NODE1\HKLM\SOFTWARE\Contoso\App" /v Port /t REG_DWORD /d 81 /f']
     status, out, _ = called(capsys, "audit", str(two))
     assert status == 3
-    assert "Value on NODE2: 81. Expected: 80." in out
+    assert "Value on NODE2: 81. Value on the other node: 80." in out
 
 
 @pytest.mark.parametrize(

@@ -271,7 +271,7 @@ def test_what_is_offline_is_not_known_on_a_collected_cluster(
     change.write_text(f'reg add "{KEY.hklm}" /v Port /t REG_DWORD /d 80 /f', encoding="utf-8")
     status, out, _ = called(capsys, "runbook", str(change), "--cluster", str(tmp_path), "--on", "NODE2")
     assert status == 1
-    assert "is not known" in out
+    assert "The contents of the checkpoint are unknown" in out
 
 
 def test_anything_in_a_folder_is_read_or_refused_in_one_line(tmp_path: Path) -> None:

@@ -171,7 +171,7 @@ def test_a_write_to_an_uncollected_key_is_judged_on_an_assumption(cluster: Scena
     ("stated", "problem"),
     [
         (r"collected: {NODE9: ['HKLM\SOFTWARE\A']}", "unknown node"),
-        ("collected: {all: [A]}", "is no key below HKEY_LOCAL_MACHINE"),
+        ("collected: {all: [A]}", "invalid registry key 'A'"),
         ("groups: {G: {resources: {R: {parameters: {RestartAction: 1}}}}}", "move it to 'properties'"),
         ("groups: {G: {resources: {R: {parameters: {a: 1, A: 2}}}}}", "duplicate parameter"),
     ],

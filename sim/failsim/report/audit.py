@@ -31,7 +31,7 @@ _ACTIONS = {
     Kind.MISSING: "To remove the checkpoint, run this",
     Kind.UNPROTECTED: "To make the nodes match, run this",
     Kind.SHARED: "To remove one of the checkpoints, run this",
-    Kind.UNSETTLED: "Before you audit again, run this",
+    Kind.UNSETTLED: "As a first step, run this",
 }
 
 
@@ -128,12 +128,14 @@ def asked(finding: Finding) -> str:
     verb = (
         f"To keep the version on {finding.node}, run this" if finding.kind in TYPE_IF_MEANT else _ACTIONS[finding.kind]
     )
+    if finding.kind is Kind.UNSETTLED and len(finding.advice) > 1:
+        verb = "To back up the key and bring the resource online, run this"
     return f"{verb}:" if finding.shell is None else f"{verb} {finding.shell.phrase}:"
 
 
 def instead(finding: Finding) -> str:
     """What a node has, and what belongs there."""
-    return f"Value on {finding.node}: {_data(finding.here)}. Expected: {_data(finding.truth)}."
+    return f"Value on {finding.node}: {_data(finding.here)}. Value on the other node: {_data(finding.truth)}."
 
 
 def _data(value: Value | None) -> str:
