@@ -40,6 +40,9 @@ METADATA = {
 
 PICTURE = "image/png"
 
+COLLAPSED = {"collapsed": True, "jupyter": {"outputs_hidden": True}}
+"""The metadata of a cell with output, because the output answers the question above it."""
+
 
 def committed(name: str) -> Notebook:
     """A notebook as it stands in the repository."""
@@ -69,6 +72,7 @@ def lean(notebook: Notebook) -> Notebook:
     for cell in cells:
         if cell["cell_type"] == "code":
             cell["outputs"] = list(_joined(cell["outputs"]))
+            cell["metadata"] = COLLAPSED if cell["outputs"] else {}
     return {"cells": cells, "metadata": METADATA, "nbformat": 4, "nbformat_minor": 5}
 
 

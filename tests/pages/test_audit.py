@@ -39,8 +39,8 @@ def test_it_says_what_differs_what_to_type_and_what_is_held(page: str, opened: O
     assert there.locator("h1").inner_text() == "<i>CL</i>: 2 findings in what was collected"
     assert there.locator("pre").first.inner_text().startswith(f'reg add "\\\\NODE1\\{KEY.hklm}"')
     held, bare = (" ".join(row.split()) for row in there.locator("tbody tr").all_inner_texts())
-    assert "held by a checkpoint 1 value differs on NODE2; not collected on NODE3" in held
-    assert "in no checkpoint 1 value differs on NODE2" in bare
+    assert "App checkpointed 1 value differs on NODE2; not collected on NODE3" in held
+    assert "not checkpointed 1 value differs on NODE2" in bare
 
 
 @pytest.mark.parametrize(("width", "scheme"), [(390, "light"), (1280, "dark")])

@@ -39,5 +39,5 @@ def test_everybody_can_use_it(opened: Opened) -> None:
 
 
 def test_one_run_is_no_comparison() -> None:
-    with pytest.raises(ValueError, match="give two or more"):
+    with pytest.raises(ValueError, match="needs two or more runs"):
         comparison({"overwrite": failsim.run(scenario("offline-edit"))})

@@ -28,15 +28,15 @@ def test_the_demo_writes_its_page_and_says_where(
     monkeypatch.chdir(tmp_path)
     status, out, _ = called(capsys, "demo")
     assert status == 0
-    assert "in your browser: failsim-demo.html" in " ".join(out.split())
-    assert "as it is advised" in (tmp_path / "failsim-demo.html").read_text(encoding="ascii")
+    assert "in a browser: failsim-demo.html" in " ".join(out.split())
+    assert "With the fix" in (tmp_path / "failsim-demo.html").read_text(encoding="ascii")
 
 
 def test_the_demo_is_told_where_no_page_can_be_written(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     status, out, _ = called(capsys, "demo", "--page", str(tmp_path / "no-folder" / "x.html"))
     assert status == 0
-    assert "No web page: " in " ".join(out.split())
-    assert "name another place with --page" in " ".join(out.split())
+    assert "Could not write the web page " in " ".join(out.split())
+    assert "Use --page to choose another path" in " ".join(out.split())
 
 
 def test_runs_are_compared(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:

@@ -77,7 +77,7 @@ def swept() -> str:
 
 def test_from_an_outcome_to_its_run(opened: Opened) -> None:
     there = opened(swept())
-    button = there.get_by_role("button", name="See seed 0").first
+    button = there.get_by_role("button", name="Show seed 0").first
     fate = there.locator(".outcomes tbody tr").first.locator(".fate-word").inner_text()
     button.click()
     assert "seed 0" in there.locator(".settings").inner_text()
@@ -86,19 +86,19 @@ def test_from_an_outcome_to_its_run(opened: Opened) -> None:
     assert "event 2 of" in there.locator("[data-part=clock]").inner_text()
     button.click()
     assert there.locator("article.run").count() == 1
-    there.get_by_role("button", name="Back to the outcomes").click()
+    there.get_by_role("button", name="Back to the results").click()
     expect(button).to_be_focused()
 
 
 def test_a_check_says_of_each_write_whether_it_depends(opened: Opened) -> None:
     there = opened(exploration(checked(), {"b": failsim.run(scenario("offline-edit"))}))
     assert said(there, ".exploration .fates") == "edit DEPENDS on the schedule: kept, lost"
-    assert "14 schedules, which are all there are" in said(there, ".exploration")
-    assert "Every expectation holds in every schedule" in said(there, ".exploration")
+    assert "14 timings (complete search)" in said(there, ".exploration")
+    assert "PASS: the result is as expected for every possible timing" in said(there, ".exploration")
     rows = there.locator(".outcomes tbody tr")
     assert [" ".join(text.split()) for text in rows.all_inner_texts()] == [
-        "kept the run without a seed 11",
-        "lost crash NODE1 at 3s step 1 (edit) at 2s 3 See it",
+        "kept the default timing 11",
+        "lost crash NODE1 at 3s step 1 (edit) at 2s 3 Show run",
     ]
 
 
@@ -109,27 +109,27 @@ def test_a_check_that_is_not_complete_says_what_is_left(opened: Opened) -> None:
     there = opened(exploration(document, {}))
     told = said(there, ".exploration")
     assert "edit was KEPT so far" in told
-    assert "not all there are" in told
-    assert "Not decided: 7 forks" in told
-    assert "Every expectation holds" not in told
+    assert "(incomplete search)" in told
+    assert "Inconclusive: 7 forks" in told
+    assert "PASS" not in told
     document["writes"]["edit"]["fates"] = {}
     assert "edit made NO WRITE so far" in said(opened(exploration(document, {})), ".exploration")
 
 
 def test_where_nothing_is_expected_nothing_holds(opened: Opened) -> None:
     there = opened(exploration(checked(expected=False), {}))
-    assert "Nothing was expected" in said(there, ".exploration")
-    assert "Every expectation" not in said(there, ".exploration")
+    assert "has no expectations" in said(there, ".exploration")
+    assert "PASS" not in said(there, ".exploration")
 
 
 def test_the_counterexample_opens(opened: Opened) -> None:
     lost = checked(passed=False, failures=["writes: edit: expected kept, found lost"], counterexample="b")
     there = opened(exploration(lost, {"b": failsim.run(scenario("offline-edit"))}))
     there.keyboard.press("Tab")
-    button = there.get_by_role("button", name="See the shortest such schedule")
+    button = there.get_by_role("button", name="Show the simplest failing run")
     button.focus()
     there.keyboard.press("Enter")
-    assert there.locator("article.run h2").inner_text() == "the shortest schedule that is not as expected"
+    assert there.locator("article.run h2").inner_text() == "Simplest failing run"
     there.keyboard.press("ArrowRight")
     assert "event 2 of" in there.locator("[data-part=clock]").inner_text()
 
@@ -159,7 +159,7 @@ def test_the_map_tells_the_fate_at_every_instant(opened: Opened) -> None:
 def test_keys_go_to_where_other_fates_begin(opened: Opened) -> None:
     """Each key is the slider's alone: no run is stepped by it."""
     there = opened(exploration(checked(), {"b": failsim.run(scenario("offline-edit"))}, loss_map=MAP))
-    there.get_by_role("button", name="See the shortest way to lost").click()
+    there.get_by_role("button", name="Show run: lost").click()
     first, told = slider(there, "step 1"), []
     for key in ("Home", "PageUp", "PageUp", "Shift+ArrowLeft", "PageDown", "ArrowRight", "End"):
         first.press(key)
@@ -171,7 +171,7 @@ def test_keys_go_to_where_other_fates_begin(opened: Opened) -> None:
         "16 s: kept or lost",
         "15.999999 s: kept",
         "16.149999 s: lost",
-        "40 s: no run goes that way",
+        "40 s: this timing cannot occur",
     ]
     assert "event 1 of" in there.locator("[data-part=clock]").inner_text()
 
@@ -183,7 +183,7 @@ def test_the_pointer_asks_as_well(opened: Opened) -> None:
     there.mouse.move(box["x"] + 3, box["y"] + 3)
     assert said(there, ".reading") == "edit is kept"
     there.mouse.move(box["x"] + box["width"] - 3, box["y"] + box["height"] - 3)
-    assert said(there, ".reading") == "no run goes that way"
+    assert said(there, ".reading") == "this timing cannot occur"
 
 
 def test_fates_differ_in_more_than_colour(opened: Opened) -> None:
@@ -238,7 +238,7 @@ def test_regions_are_cut_by_how_far_the_windows_are_apart() -> None:
 @pytest.mark.parametrize("scheme", ["light", "dark"])
 def test_everybody_can_use_it(scheme: str, opened: Opened) -> None:
     there = opened(swept(), scheme=scheme)
-    there.get_by_role("button", name="See seed 0").first.click()
+    there.get_by_role("button", name="Show seed 0").first.click()
     found = Axe().run(there)
     assert not found.response["violations"], found.generate_report()
 

@@ -34,12 +34,18 @@ def test_each_scenario_has_a_line_and_what_fails_stands_first(opened: Opened) ->
     assert there.locator("h1").inner_text() == "3 scenarios, 1 failed"
     rows = [" ".join(text.split()) for text in there.locator("tbody tr").all_inner_texts()]
     assert rows[0] == (
-        "not as expected A manual edit made while the service is offline is lost"
+        "FAIL A manual edit made while the service is offline is lost"
         " writes: edit: expected kept, found lost (offline-edit) md trace.json"
     )
-    assert rows[1].startswith("as expected The same edit on the right node")
+    assert rows[1].startswith("PASS The same edit on the right node")
     assert rows[1].endswith("edit kept")
-    assert rows[2].startswith("nothing expected")
+    assert rows[2].startswith("no expectations")
+
+
+def test_an_expected_loss_is_named_and_has_no_tick() -> None:
+    page = index({"a.html": failsim.run(scenario("offline-edit"))}, {})
+    assert '<td class="outcome expected">PASS: lost, as expected</td>' in page
+    assert "<h1>1 scenario, 0 failed</h1>" in page
 
 
 def test_nothing_of_a_scenario_runs(opened: Opened) -> None:

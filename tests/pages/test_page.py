@@ -88,7 +88,7 @@ def test_the_keys_move_in_time(opened: Opened) -> None:
     there.keyboard.press("Shift+ArrowRight")  # to the first event that changes a registry
     assert "Port = 8080" in there.locator("[data-part=happening]").inner_text()
     there.keyboard.press("/")
-    there.keyboard.type("undoing")
+    there.keyboard.type("reverting")
     assert there.locator("[data-part=events] .line").count() == 1
     there.keyboard.press("Escape")
     there.keyboard.press(" ")
@@ -103,11 +103,11 @@ def test_the_keys_move_in_time(opened: Opened) -> None:
 
 def test_a_write_is_followed_and_a_value_tells_its_life(opened: Opened) -> None:
     there = opened(page(verdict("offline-edit")))
-    follow = there.get_by_role("button", name="Follow", exact=True)
+    follow = there.get_by_role("button", name="Highlight", exact=True)
     follow.click()
     assert follow.get_attribute("aria-pressed") == "true"
-    there.get_by_role("button", name="undone 21.3 s").click()
-    assert "is restored, undoing write 1" in there.locator("[data-part=happening]").inner_text()
+    there.get_by_role("button", name="reverted at 21.3 s").click()
+    assert "is restored, reverting write 1" in there.locator("[data-part=happening]").inner_text()
     there.get_by_role("button", name="Port", exact=True).click()
     life = there.locator(".life li")
     assert [life.nth(at).locator(".change").inner_text() for at in range(life.count())] == ["80 → 8080", "8080 → 80"]
@@ -145,7 +145,7 @@ def test_the_picture_says_what_was_typed_and_what_became_of_it(opened: Opened) -
     there.wait_for_function("words.length > 0")
     words = there.evaluate("words")
     assert {'cluster resource "Spooler" /offline', "edit: Port = 8080"} < set(words)
-    assert "Spooler: version 2 is restored, undoing write 1" in words
+    assert "Spooler: checkpoint version 2 is restored, reverting write 1" in words
 
 
 def test_what_is_only_older_is_no_alarm(opened: Opened) -> None:
@@ -206,7 +206,7 @@ def test_everybody_can_use_it(scheme: str, width: int, opened: Opened) -> None:
     """axe-core finds nothing to object to, with a biography and a followed write open."""
     there = opened(page(verdict("shared-key")), at="#at=67.3", width=width, scheme=scheme)
     there.get_by_role("button", name="Currency", exact=True).click()
-    there.get_by_role("button", name="Follow", exact=True).click()
+    there.get_by_role("button", name="Highlight", exact=True).click()
     found = Axe().run(there)
     assert not found.response["violations"], found.generate_report()
 

@@ -36,6 +36,21 @@ def test_the_index_is_current() -> None:
     assert sorted(path.stem for path in gallery.GALLERY.glob("*.svg")) == sorted(NAMES), REBUILD
 
 
+def test_every_picture_is_labeled() -> None:
+    page = gallery.index(library())
+    assert "## How to read the pictures" in page
+    entries = page.split("\n### ")[1:]
+    assert len(entries) == len(NAMES)
+    for entry in entries:
+        title, happens, result, picture = entry.split("\n\n")[:4]
+        assert happens.startswith("**What happens:** ")
+        assert len(happens.split()) > 8, title
+        assert picture.startswith(f"![Timeline: {title}. Result: {result.removeprefix('**Result:** ')}.](")
+    svg = (gallery.GALLERY / "offline-edit.svg").read_text(encoding="utf-8")
+    for label in ("NODE1", "edit: lost, offline-edit", "restored", "write reverted", "Spooler checkpoint v2"):
+        assert f">{label}</text>" in svg
+
+
 @pytest.mark.parametrize("name", NAMES)
 def test_a_thumbnail_is_current(name: str) -> None:
     """Drawn from this data; and by this release of matplotlib, if it was by this one, just so."""

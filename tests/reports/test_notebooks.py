@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.notebooks import FOLDER, METADATA, NAMES, committed, executed, pictures, text, words
+from tests.notebooks import COLLAPSED, FOLDER, METADATA, NAMES, committed, executed, pictures, text, words
 
 AGAIN = "look at it, then 'python -m tests.notebooks' takes the new one"
 
@@ -28,7 +28,19 @@ def test_a_notebook_is_lean(name: str) -> None:
     assert all(re.fullmatch("[a-z][a-z-]*", each) for each in ids)
     counts = [cell["execution_count"] for cell in notebook["cells"] if cell["cell_type"] == "code"]
     assert counts == list(range(1, len(counts) + 1))
-    assert not any(cell["metadata"] for cell in notebook["cells"])
+    assert not any(cell["metadata"] for cell in notebook["cells"] if not cell.get("outputs"))
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_answers_and_outputs_are_collapsed(name: str) -> None:
+    cells = committed(name)["cells"]
+    assert all(cell["metadata"] == COLLAPSED for cell in cells if cell.get("outputs"))
+    answers = ["".join(cell["source"]) for cell in cells if cell["id"].endswith("-answer")]
+    assert len(answers) >= 5
+    for answer in answers:
+        visible, hidden = re.subn(r"(?s)<details>\n<summary>Show the answer</summary>\n\n.+?\n\n</details>", "", answer)
+        assert hidden
+        assert not visible.strip() or "?**" in visible, "only a further question may be visible"
 
 
 @pytest.mark.parametrize("name", NAMES)

@@ -1,16 +1,18 @@
-"""`failsim demo`: the story that this program exists for, told in a minute, with the cure tried out.
+"""`failsim demo`: a lost registry change on one screen, then the fix.
 
-The scenario is the library's own; the fix that the verdict recommends, to edit before the stop, is then run.
+The scenario comes from the library. The fix, which is to edit before the stop, is simulated too.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
+from failsim.history import events
 from failsim.history.verdict import Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.report.moment import Moment
 from failsim.report.scenario_result import outcome
-from failsim.report.terminal import say, timeline, writes
+from failsim.report.terminal import STYLES, say
 from rich.console import Console
 
 Run = Callable[[str], Verdict]
@@ -20,49 +22,64 @@ Page = Callable[[Mapping[str, Verdict]], str]
 
 
 def play(
-    out: Console, scenario: Callable[[], str], run: Run, page: Page | None = None, written: str | None = None
+    out: Console,
+    scenario: Callable[[], str],
+    run: Run,
+    page: Page | None = None,
+    written: str | None = None,
+    pause: Callable[[], None] | None = None,
 ) -> bool:
-    """Tell the story; whether it came out as it should. `page` makes the web page of it as well.
+    """Show the loss and the fix; return whether both came out as expected. `page` writes the web page.
 
-    `written`: where the scenario was written for the reader to go on with.
+    `written`: where the scenario was saved for the reader. `pause` is called between the loss and the fix.
     """
     text = scenario()
     verdict = run(text)
-    begin = verdict.begin
-    checkpoint = begin.checkpoints[0]
-    owner = begin.resources[checkpoint.resource].node
-    say(out, "failsim demo: a registry change that is silently undone", style="bold")
+    lost = next(write for write in verdict.writes if write.fate is Fate.LOST)
+    resource = verdict.begin.checkpoints[0].resource
+    say(out, "failsim demo: how a failover cluster silently reverts a registry change", style="bold")
     out.print()
     say(
         out,
-        f"{checkpoint.resource} runs on {owner}, one of {len(begin.nodes)} nodes of a cluster. The cluster keeps "
-        f"HKLM\\{checkpoint.key} on its quorum disk as a checkpoint: saved while {checkpoint.resource} is online and "
-        "when it goes offline, put back over the local registry each time it comes online.",
+        f"{resource} is a clustered service on {lost.node}. The cluster saves a copy of its registry key (a "
+        f"checkpoint) and restores that copy whenever {resource} comes online. An administrator takes {resource} "
+        f"offline, changes {lost.value}, and brings it online:",
     )
-    out.print()
-    say(out, "An engineer does what looks tidy: service offline, edit, service online.", style="bold")
-    out.print()
-    timeline(verdict, out)
-    out.print()
-    say(out, "What became of the change:", style="bold")
-    lost = next(write for write in verdict.writes if write.fate is Fate.LOST)
-    writes([lost], out)
-    say(out, "The same again with that fix: edit, service offline, service online.", style="bold")
-    out.print()
-    cured = run(with_edit_first(text, lost))
-    timeline(cured, out)
-    out.print()
-    writes([write for write in cured.writes if write.label == lost.label], out)
+    _show(verdict, lost, out)
+    if pause is not None:
+        pause()
+    fixed = run(with_edit_first(text, lost))
+    edit = next(write for write in fixed.writes if write.label == lost.label)
+    say(out, f"Fix: make the change first, while {resource} is still online.", style="bold")
+    _show(fixed, edit, out)
     if page is not None:
-        say(out, page({"as it was typed": verdict, "as it is advised": cured}), style="bold")
-    mine = written or "my.yaml"
+        say(out, page({"Original order": verdict, "With the fix": fixed}), style="bold")
     if written is None:
-        say(out, f"As a file, to make your own change of it: failsim demo --scenario {mine}", style="dim")
-    say(out, f"With your names and commands in {mine}: failsim run {mine}", style="dim")
-    kept = all(write.fate is Fate.KEPT for write in cured.writes if write.label == lost.label)
-    if not kept:
-        outcome(cured, out)
-    return verdict.passed is True and kept
+        say(out, "To save this example as a scenario file: failsim demo --scenario my.yaml")
+    say(out, f"To try your own commands, edit the file and run: failsim run {written or 'my.yaml'}")
+    if edit.fate is not Fate.KEPT:
+        outcome(fixed, out)
+    return verdict.passed is True and edit.fate is Fate.KEPT
+
+
+def _show(verdict: Verdict, write: WriteVerdict, out: Console) -> None:
+    """Each command with the value that it leaves behind, then the write's fate and the reasons."""
+    commands = [event for event in verdict.history if isinstance(event, events.Command)]
+    ends = [*(command.at - 1 for command in commands[1:]), verdict.ended_at]
+    out.print()
+    for command, end in zip(commands, ends, strict=True):
+        table = Moment(verdict, end).tables[0]
+        entries = dict(table.rows)[str(write.value)]
+        local, saved = entries[verdict.begin.nodes.index(write.node)].shown, entries[len(table.nodes)].shown
+        say(out, f"> {command.text}", style="bold", indent=2, hang=2)
+        values = f"{write.value} is {local} on {write.node} and {saved} in the checkpoint."
+        say(out, values, style="" if local == saved else "yellow", indent=6)
+    out.print()
+    cause = f" ({write.cause})" if write.cause else ""
+    say(out, f"The change is {write.fate.upper()}{cause}.", style=STYLES[write.fate])
+    for sentence in write.why:
+        say(out, f"- {sentence}", indent=2, hang=2)
+    out.print()
 
 
 def with_edit_first(text: str, lost: WriteVerdict) -> str:
@@ -79,19 +96,3 @@ def _step(text: str, lost: WriteVerdict) -> tuple[list[str], int, int]:
     step = next(number for number, line in enumerate(lines) if f"as: {lost.label}" in line)
     starts = [number for number, line in enumerate(lines) if line.lstrip().startswith("- ")]
     return lines, max(at for at in starts if at <= step), next((at for at in starts if at > step), len(lines))
-
-
-def with_cure(text: str, lost: WriteVerdict) -> str:
-    """The scenario's text with the advised commands in place of the step that made the lost write."""
-    lines, first, last = _step(text, lost)
-    dash = lines[first].index("-") * " "
-    when = next((line.split("#")[0].split("at:")[1].strip() for line in lines[first:last] if "at:" in line), None)
-    cure = []
-    for number, line in enumerate(lost.advice):
-        quoted = line.replace("'", "''")
-        cure.append(f"{dash}- do: '{quoted}'")
-        if number == 0 and when is not None:
-            cure.append(f"{dash}  at: {when}")
-        if line.startswith(("reg add", "reg delete", "& reg ", "Invoke-Command")):
-            cure.append(f"{dash}  as: {lost.label}")
-    return "\n".join([*lines[:first], *cure, *lines[last:]]) + "\n"

@@ -40,7 +40,7 @@ class Table(msgspec.Struct, frozen=True):
 
 
 class Moment:
-    """What stands where at one moment of a run. `at` is in microseconds; the rest as in `failsim run --json`."""
+    """The state of a run at one point in time. `at` is in microseconds; the rest matches `failsim run --json`."""
 
     def __init__(self, verdict: Verdict, at: int) -> None:
         self.at = min(at, verdict.ended_at)
@@ -60,24 +60,24 @@ class Moment:
 
     @property
     def resources(self) -> dict[str, dict[str, str]]:
-        """State and node of each resource."""
+        """The state and owner node of each resource."""
         return self._now.resources
 
     @property
     def registry(self) -> dict[str, Any]:
-        """What each node has of the keys that a checkpoint covers or a write has touched by then."""
+        """Each node's copy of the keys that are checkpointed or have been written so far."""
         found: dict[str, Any] = self._now.to_json()["registry"]
         return found
 
     @property
     def checkpoints(self) -> dict[str, Any]:
-        """What each checkpoint holds."""
+        """The contents of each checkpoint."""
         found: dict[str, Any] = self._now.to_json()["checkpoints"]
         return found
 
     @cached_property
     def tables(self) -> tuple[Table, ...]:
-        """The same side by side: a table for each key that a checkpoint covers or a write touches in the whole run."""
+        """One table for each key that is checkpointed or written during the run, comparing nodes and checkpoints."""
         return tuple(_table(self._now.reading, root) for root in self._roots)
 
 

@@ -17,7 +17,7 @@ from failsim.report.check import bounds, heading
 from failsim.report.colours import COLOURS
 from failsim.report.moment import UNCOVERED, Entry, Moment, Table
 from failsim.report.page.legible import legible
-from failsim.report.regions import words
+from failsim.report.regions import window, words
 from failsim.report.sweep import percent
 
 Document = Mapping[str, Any]
@@ -51,25 +51,25 @@ def moment(now: Moment) -> str:
 
 def check(document: Document) -> str:
     """What every schedule came to: fates with how many schedules, and what is other in the shortest."""
-    every = "every schedule within its bounds" if document["complete"] else "schedules within its bounds, not all"
-    parts = [_title(document["scenario"], f"{every}: {document['schedules']:,}")]
+    every = "complete" if document["complete"] else "incomplete"
+    parts = [_title(document["scenario"], f"Timings checked: {document['schedules']:,} ({every} search)")]
     parts += [_list(bounds(dict(document["bounds"])))]
     for label, writes in document["writes"].items():
         parts.append(f"<p><b>{_text(label)}</b> {_text(heading(writes, complete=document['complete']))}</p>")
         rows = (
-            (_fate(fate), f"{shown['schedules']:,}", _lines(shown["departures"] or ["the run without a seed"]))
+            (_fate(fate), f"{shown['schedules']:,}", _lines(shown["departures"] or ["the default timing"]))
             for fate, shown in writes["fates"].items()
         )
-        parts += [_table(("fate", "schedules", "what is other in the shortest"), rows)] if writes["fates"] else []
+        parts += [_table(("result", "timings", "simplest example"), rows)] if writes["fates"] else []
     parts += _failures(document["failures"]) + _undecided(document["left"])
     if document["passed"] and document["expected"]:
-        parts.append("<p>✓ every expectation holds in every schedule: there is no other</p>")
+        parts.append("<p><b>PASS</b>: the result is as expected for every possible timing.</p>")
     return "\n".join(parts)
 
 
 def sweep(document: Document) -> str:
     """What the seeds came to: shares with their intervals, and the first seed of each."""
-    parts = [_title(document["scenario"], f"{document['seeds']:,} runs, each drawn from a seed")]
+    parts = [_title(document["scenario"], f"{document['seeds']:,} runs with random timing")]
     for label, swept in document["writes"].items():
         rows = (
             (
@@ -82,22 +82,22 @@ def sweep(document: Document) -> str:
             for fate, share in swept["fates"].items()
         )
         parts.append(f"<p><b>{_text(label)}</b></p>")
-        parts.append(_table(("fate", "share", "95 % interval", "runs", "first seed"), rows))
+        parts.append(_table(("result", "share", "95% confidence interval", "runs", "first seed"), rows))
         causes = ", ".join(f"{cause} {share['count']:,}" for cause, share in swept["causes"].items())
-        parts += [f"<p>causes: {_text(causes)}</p>"] if causes else []
+        parts += [f"<p>Causes: {_text(causes)}</p>"] if causes else []
     parts += _failures(document["failures"]) + _undecided(document.get("left", ()))
     return "\n".join(parts)
 
 
 def loss_map(document: Document) -> str:
     """The regions of each fate, in words."""
-    parts = [_title(document["scenario"], "where in " + " and ".join(document["windows"]))]
+    parts = [_title(document["scenario"], "Result by the time of " + " and ".join(map(window, document["windows"])))]
     regions = sorted(document["regions"], key=lambda region: list(region["bounds"].values()))
     rows = [
         (", ".join(f"{_text(label)} {_fate(fate)}" for label, fate in region["fates"].items()), _text(words(region)))
         for region in regions[:MANY]
     ]
-    parts.append(_table(("fate", "region"), rows))
+    parts.append(_table(("result", "when"), rows))
     if len(regions) > MANY:
         parts.append(f"<p>and {len(regions) - MANY} more</p>")
     parts += _undecided(document["left"])
@@ -138,11 +138,11 @@ def _title(title: str, settings: str) -> str:
 
 
 def _undecided(lines: Iterable[str]) -> list[str]:
-    return [f"<p>Not decided: {_text(line)}</p>" for line in lines]
+    return [f"<p><b>INCONCLUSIVE</b>: {_text(line)}</p>" for line in lines]
 
 
 def _failures(lines: Iterable[str]) -> list[str]:
-    return [f"<p>✗ {_text(line)}</p>" for line in lines]
+    return [f"<p><b>FAIL</b>: {_text(line)}</p>" for line in lines]
 
 
 def _fate(fate: str) -> str:

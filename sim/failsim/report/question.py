@@ -23,14 +23,14 @@ def ask(verdict: Verdict, out: Console) -> None:
         say(out, line, hang=2)
     out.print()
     labels = [f"'{label}'" for label in verdict.writes.labels]
-    say(out, f"What becomes of {enumerated(labels) if labels else 'what was written'}?", style="bold")
+    say(out, f"What happens to {enumerated(labels) if labels else 'the registry changes'}?", style="bold")
 
 
 def _typed(verdict: Verdict) -> Iterator[str]:
     for event in verdict.history:
         match event:
             case events.Command():
-                by = "" if event.by == events.OPERATOR else f", by {event.by} itself"
+                by = "" if event.by == events.OPERATOR else f", run by {event.by}"
                 label = f"  ({event.label}{by})" if event.label else ""
                 yield f"{clock(event.at)}  {event.node}  {event.text}{label}"
             case events.Fault():

@@ -39,7 +39,7 @@ def _draw_shares(writes: Mapping[str, Any], ax: Axes, unit: str, title: str) -> 
     ax.set_xlim(0, 100)
     ax.set_yticks(ticks, names)
     estimated = any("ci95" in outcome for found in writes.values() for outcome in found["fates"].values())
-    ax.set_xlabel(f"share of {unit}s (%)" + (", with 95 % interval" if estimated else ""))
+    ax.set_xlabel(f"share of {unit}s (%)" + (", with 95% confidence interval" if estimated else ""))
     ax.tick_params(axis="y", length=0)
     ax.grid(axis="x", color="#DDDDDD", linewidth=0.5)
     ax.set_axisbelow(True)
@@ -57,5 +57,5 @@ def _draw_share(ax: Axes, y: float, fate: str, outcome: Mapping[str, Any], unit:
         low, high = (100 * bound for bound in outcome["ci95"])
         ax.plot([low, high], [y, y], color="black", linewidth=1.2, solid_capstyle="butt")
         ax.plot([low, high], [y, y], "|", color="black", markersize=6)
-        text = f"{share:.3g} % ({low:.3g}–{high:.3g}), {text}"
+        text = f"{share:.3g}% ({low:.3g}–{high:.3g}), {text}"
     ax.annotate(text, (1.02, y), xycoords=ax.get_yaxis_transform(), va="center", fontsize=6.5)

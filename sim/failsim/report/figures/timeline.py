@@ -16,7 +16,9 @@ from failsim.report.colours import COLOURS, FAINT, PALE, SKY, VERMILLION
 from failsim.report.figures.canvas import as_png, as_svg, drawn, into, saved, shown, style, wrapped
 from failsim.report.timeline import Arrow, Mark, Stand, Timeline
 from failsim.report.timeline import timeline as data_of
+from matplotlib.artist import Artist
 from matplotlib.axes import Axes
+from matplotlib.lines import Line2D
 from matplotlib.patches import Patch, Rectangle
 from matplotlib.ticker import FixedFormatter, FixedLocator, NullLocator
 from matplotlib.transforms import ScaledTranslation
@@ -62,16 +64,18 @@ def timeline_files(verdict: Verdict) -> tuple[bytes, bytes]:
 
 
 def thumbnail(data: Timeline, mark: str) -> bytes:
-    """The timeline without words, as a small SVG, with `mark` as its identifier in the metadata."""
-    with style(**{"svg.fonttype": "none", "hatch.linewidth": 0.3}):
-        figure = drawn(lambda ax: draw_timeline(data, ax, words=False), (2.6, 0.3 + 0.07 * _Layout(data).height))
+    """The timeline as a compact SVG that uses the reader's fonts, with `mark` as its identifier in the metadata."""
+    with style(**{"svg.fonttype": "none"}):
+        figure = drawn(lambda ax: draw_timeline(data, ax), timeline_size(data))
         svg = saved(figure, "svg", {"Date": None, "Creator": None, "Identifier": mark})
+        svg = svg.replace(b"'DejaVu Sans'", b"'DejaVu Sans', sans-serif")
+        svg = svg.replace(b"'DejaVu Sans Mono'", b"'DejaVu Sans Mono', monospace")
         return re.sub(rb"\s*\n\s*(?=[^<\s])", b" ", svg).strip() + b"\n"  # a tag a line: it is committed
 
 
 def timeline_size(data: Timeline) -> tuple[float, float]:
     """Inches that let everything be read: the width of two columns of a paper, the height of the rows."""
-    return 7.2, 0.85 + 0.24 * _Layout(data).height + 0.14 * min(len(_numbered(data)), LONGEST + 1)
+    return 7.2, 1.0 + 0.24 * _Layout(data).height + 0.14 * min(len(_numbered(data)), LONGEST + 1)
 
 
 class _Group:
@@ -148,29 +152,28 @@ class _Layout:
         return None
 
 
-def draw_timeline(data: Timeline, ax: Axes, *, linear: bool = False, words: bool = True) -> Axes:
-    """Draw the data into the axes; without `words` for a thumbnail."""
+def draw_timeline(data: Timeline, ax: Axes, *, linear: bool = False) -> Axes:
+    """Draw the data into the axes."""
     layout = _Layout(data)
-    _scale_time(data, ax, linear=linear, words=words)
-    ax.set_ylim(layout.height + 0.1, 0 if words else 1.2)
-    _draw_bands(data, layout, ax, words=words)
-    _draw_rows(data, layout, ax, words=words)
+    _scale_time(data, ax, linear=linear)
+    ax.set_ylim(layout.height + 0.1, 0)
+    _draw_bands(data, layout, ax)
+    _draw_rows(data, layout, ax)
     for arrow in data.arrows:
         _draw_arrow(arrow, layout, ax)
-    _draw_writes(layout, ax, words=words)
+    _draw_writes(layout, ax)
     for mark in data.marks:
         if mark.kind == "save-failed":
             for row in (layout.rows[each[0], str(each[1])] for each in data.checkpoints):
                 ax.plot(mark.at / 1e6, row - 0.55, "x", color=VERMILLION, markersize=3.5, zorder=6)
                 break
-    if words:
-        _draw_commands(data, ax)
-        _draw_legend(data, ax)
-        ax.set_title(wrapped(data.title, 78), pad=8)
+    _draw_commands(data, ax)
+    _draw_legend(data, ax)
+    ax.set_title(wrapped(data.title, 78), pad=8)
     return ax
 
 
-def _scale_time(data: Timeline, ax: Axes, *, linear: bool, words: bool) -> None:
+def _scale_time(data: Timeline, ax: Axes, *, linear: bool) -> None:
     """Seconds; each span between two moments as wide as the logarithm of its length, and linear within."""
     knots = np.array([moment / 1e6 for moment in data.moments])
     if linear:
@@ -189,9 +192,8 @@ def _scale_time(data: Timeline, ax: Axes, *, linear: bool, words: bool) -> None:
     ax.xaxis.set_major_locator(FixedLocator(shown))
     ax.xaxis.set_major_formatter(FixedFormatter([clock(round(at * 1e6)).removesuffix(" s") for at in shown]))
     ax.xaxis.set_minor_locator(NullLocator())
-    ax.tick_params(axis="x", length=3, width=0.6, labelbottom=words, bottom=words)
-    if words:
-        ax.set_xlabel("time (s)" if linear else "time (s); quiet spans are drawn shorter", loc="left", fontsize=7)
+    ax.tick_params(axis="x", length=3, width=0.6)
+    ax.set_xlabel("time (s)" if linear else "time (s); idle periods are compressed", loc="left", fontsize=7)
 
 
 def _spread(data: Timeline, places: Mapping[float, float], apart: float) -> list[float]:
@@ -208,7 +210,7 @@ def _spread(data: Timeline, places: Mapping[float, float], apart: float) -> list
     return sorted(shown)
 
 
-def _draw_bands(data: Timeline, layout: _Layout, ax: Axes, *, words: bool) -> None:
+def _draw_bands(data: Timeline, layout: _Layout, ax: Axes) -> None:
     """A band for each node and one for the quorum disk, with its name; grey where the node is not up."""
     left, right = ax.get_xlim()
     for name, top, bottom in layout.bands:
@@ -221,27 +223,25 @@ def _draw_bands(data: Timeline, layout: _Layout, ax: Axes, *, words: bool) -> No
             continue
         start, end = span.start / 1e6, span.end / 1e6
         ax.add_patch(Rectangle((start, top), end - start, bottom - top, facecolor=PALE, edgecolor="#BDBDBD", lw=0))
-        if words:
-            _fitted(ax, start, end, top + 0.42, span.what, color="#444444")
+        _fitted(ax, start, end, top + 0.42, span.what, color="#444444")
     ax.set_yticks([(top + bottom) / 2 for _, top, bottom in layout.bands], [shown(name) for name, _, _ in layout.bands])
-    ax.tick_params(axis="y", length=0, labelleft=words, pad=6)
+    ax.tick_params(axis="y", length=0, pad=6)
     for tick in ax.get_yticklabels():
         tick.set_fontweight("bold")
     ax.set_xlim(left, right)
-    for side in ("top", "right", "left", *(() if words else ("bottom",))):
+    for side in ("top", "right", "left"):
         ax.spines[side].set_visible(False)
 
 
-def _draw_rows(data: Timeline, layout: _Layout, ax: Axes, *, words: bool) -> None:
+def _draw_rows(data: Timeline, layout: _Layout, ax: Axes) -> None:
     """States of resources and versions of images."""
     for span in data.states:
         y = layout.rows[span.row]
         _box(ax, span.start, span.end, y, STATES[span.what])
-        if words:
-            node, resource = span.row
-            alone = sum(row[0] == node for row in layout.rows) == 1
-            short = span.what if alone else resource  # the filling says the rest
-            _fitted(ax, span.start / 1e6, span.end / 1e6, y, f"{resource} {span.what}", short=short, color="#222222")
+        node, resource = span.row
+        alone = sum(row[0] == node for row in layout.rows) == 1
+        short = span.what if alone else resource  # the filling says the rest
+        _fitted(ax, span.start / 1e6, span.end / 1e6, y, f"{resource} {span.what}", short=short, color="#222222")
     shades = ("#FFFFFF", "#E8E8E8")
     for number, span in enumerate(data.images):
         y = layout.rows[span.row]
@@ -253,9 +253,9 @@ def _draw_rows(data: Timeline, layout: _Layout, ax: Axes, *, words: bool) -> Non
             y,
             damaged if span.what == "damaged" else {"facecolor": shades[number % 2], "edgecolor": "#8C8C8C"},
         )
-        if words:
-            long = f"{span.row[0]}: version {span.what}" if span.what != "damaged" else f"{span.row[0]}: damaged"
-            _fitted(ax, span.start / 1e6, span.end / 1e6, y, long, short=span.what, color="#222222")
+        short = span.what if span.what == "damaged" else f"v{span.what}"
+        long = f"{span.row[0]} checkpoint {short}"
+        _fitted(ax, span.start / 1e6, span.end / 1e6, y, long, short=short, color="#222222")
 
 
 def _box(ax: Axes, start: int, end: int, y: float, look: Mapping[str, Any]) -> None:
@@ -306,7 +306,7 @@ def _draw_arrow(arrow: Arrow, layout: _Layout, ax: Axes) -> None:
         ax.annotate("", xy=stop, xytext=start, arrowprops=look, zorder=4)
 
 
-def _draw_writes(layout: _Layout, ax: Axes, *, words: bool) -> None:
+def _draw_writes(layout: _Layout, ax: Axes) -> None:
     """A line for as long as a write stands in a registry, its mark where it was made, a cross where it was undone."""
     for group in layout.groups:
         stand, write = group.stand, group.write
@@ -328,8 +328,7 @@ def _draw_writes(layout: _Layout, ax: Axes, *, words: bool) -> None:
             )
         if stand.undone:
             ax.plot(stand.end / 1e6, y, "x", color=VERMILLION, markersize=6, markeredgewidth=1.8, zorder=8)
-        if words:
-            _label(ax, stand.start / 1e6, y, group.text, fontweight="bold" if made_here else "normal")
+        _label(ax, stand.start / 1e6, y, group.text, fontweight="bold" if made_here else "normal")
 
 
 def _label(ax: Axes, at: float, y: float, text: str, **how: Any) -> None:
@@ -392,7 +391,7 @@ def _draw_commands(data: Timeline, ax: Axes) -> None:
         "\n".join(map(shown, short)),
         (0, 0),
         xycoords="axes fraction",
-        xytext=(0, -38),
+        xytext=(0, -50),
         textcoords="offset points",
         va="top",
         ha="left",
@@ -403,21 +402,34 @@ def _draw_commands(data: Timeline, ax: Axes) -> None:
 
 
 def _draw_legend(data: Timeline, ax: Axes) -> None:
-    """What the fillings mean, as far as they occur, beside the name of the axis."""
+    """A legend for the states, arrows and crosses that occur, below the name of the axis."""
     names = {
-        "Online": "Online",
+        "Online": "online",
         "OnlinePending": "coming online",
         "OfflinePending": "going offline",
-        "Offline": "Offline",
-        "Failed": "Failed",
+        "Offline": "offline",
+        "Failed": "failed",
     }
     present = {span.what for span in data.states}
-    handles = [Patch(label=label, linewidth=0.6, **STATES[state]) for state, label in names.items() if state in present]
-    below = ax.transAxes + ScaledTranslation(0, -18 / 72, ax.figure.dpi_scale_trans)
+    handles: list[Artist] = [
+        Patch(label=label, linewidth=0.6, **STATES[state]) for state, label in names.items() if state in present
+    ]
+    kinds = {arrow.kind for arrow in data.arrows}
+    signs = (
+        ("saved" in kinds, "$↓$", "#444444", "saved"),
+        (bool(kinds - {"saved"}), "$↑$", "#444444", "restored"),
+        (any(stand.undone for stand in data.stands), "x", VERMILLION, "write reverted"),
+    )
+    handles += [
+        Line2D([], [], linestyle="", marker=marker, color=colour, markeredgewidth=0.8, label=label)
+        for occurs, marker, colour, label in signs
+        if occurs
+    ]
+    below = ax.transAxes + ScaledTranslation(0, -33 / 72, ax.figure.dpi_scale_trans)
     ax.legend(
         handles=handles,
-        loc="upper right",
-        bbox_to_anchor=(1.0, 0.0),
+        loc="upper left",
+        bbox_to_anchor=(0.0, 0.0),
         bbox_transform=below,
         frameon=False,
         ncols=len(handles),
@@ -426,4 +438,6 @@ def _draw_legend(data: Timeline, ax: Axes) -> None:
         handleheight=0.9,
         columnspacing=1.2,
         borderpad=0,
+        borderaxespad=0,
+        handletextpad=0.4,
     )

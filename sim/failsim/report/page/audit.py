@@ -58,26 +58,26 @@ def _card(finding: Finding, *, unfolded: bool) -> str:
 def _coverage(coverage: tuple[Coverage, ...]) -> str:
     rows = "".join(
         f'<tr><th scope="row"><bdi>{_path(as_typed(each.key))}</bdi>'
-        f'<span class="note">{_text(each.resource or "of no resource")}</span></th>'
-        f"<td>{'held by a checkpoint' if each.held else '<b>in no checkpoint</b>'}</td>"
+        f'<span class="note">{_text(each.resource or "no resource")}</span></th>'
+        f"<td>{'checkpointed' if each.held else '<b>not checkpointed</b>'}</td>"
         f"<td>{counted(each.values, 'value')}</td>"
         f"<td>{_text(_differs(each))}</td></tr>\n"
         for each in coverage
     )
-    return rows or '<tr><td colspan="4">No key was collected.</td></tr>'
+    return rows or '<tr><td colspan="4">No registry keys were collected.</td></tr>'
 
 
 def _differs(each: Coverage) -> str:
     told = [f"differs on {', '.join(each.differs)}"] if each.differs else []
     told += [f"not collected on {', '.join(each.unknown)}"] if each.unknown else []
-    return "; ".join(told) or "no finding"
+    return "; ".join(told) or "no findings"
 
 
 def _gaps(found: list[str]) -> str:
     if not found:
         return ""
     return (
-        '<section class="panel"><h2>Not looked at, so nothing is claimed of it</h2>'
+        '<section class="panel"><h2>Not checked</h2>'
         f'<ul class="why">{_items(found)}</ul></section>\n'
     )
 

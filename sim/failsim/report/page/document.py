@@ -45,21 +45,24 @@ SCRIPTS = (
     "main",
 )
 
+TITLE = '<h1 data-part="title"></h1>'
+"""The default headline. The page's script fills in the scenario's title."""
 
-def page(verdict: Verdict, *, guess: bool = False, before: str = "") -> str:
+
+def page(verdict: Verdict, *, guess: bool = False, before: str = "", heading: str = TITLE) -> str:
     """The page of one run. `guess`: for a class that is to say first what becomes of the change.
 
-    `before`: HTML that stands above the run.
+    `before`: HTML that stands above the run. `heading`: the HTML of the page's headline.
     """
     title = verdict.begin.scenario
     content = {"title": legible(title), "guess": guess, "runs": [_run("", verdict)]}
-    return _document("What becomes of the change?" if guess else title, content, before)
+    return _document("What happens to the change?" if guess else title, content, before, heading)
 
 
 def comparison(verdicts: Mapping[str, Verdict]) -> str:
     """Runs of a scenario side by side, each under the name of its setting. ValueError for fewer than two."""
     if len(verdicts) < 2:
-        raise ValueError(f"{len(verdicts)} run cannot be compared; give two or more, each under its own name")
+        raise ValueError(f"a comparison needs two or more runs with different names, found {len(verdicts)}")
     title = next(iter(verdicts.values())).begin.scenario
     runs = [_run(name, verdict) for name, verdict in verdicts.items()]
     return _document(title, {"title": legible(title), "runs": runs})
@@ -134,9 +137,10 @@ def _events(verdict: Verdict) -> dict[str, Any]:
 # --- HTML -----------------------------------------------------------------------------------------------------------
 
 
-def _document(title: str, content: dict[str, Any], before: str = "") -> str:
+def _document(title: str, content: dict[str, Any], before: str = "", heading: str = TITLE) -> str:
     script = "".join(asset(f"{name}.js") for name in SCRIPTS)
-    return filled("page.html", script, title=html.escape(legible(title)), data=_embedded(content), before=before)
+    title = html.escape(legible(title))
+    return filled("page.html", script, title=title, data=_embedded(content), before=before, heading=heading)
 
 
 def filled(body: str, script: str, **parts: str) -> str:

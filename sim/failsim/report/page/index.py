@@ -9,6 +9,7 @@ import html
 from collections.abc import Mapping, Sequence
 from urllib.parse import quote
 
+from failsim.history.verdict import Fate
 from failsim.judge.verdict import Verdict
 from failsim.report.page.document import asset, filled
 from failsim.report.page.legible import legible
@@ -18,11 +19,13 @@ from failsim.report.story import in_a_line
 def index(verdicts: Mapping[str, Verdict], reports: Mapping[str, Sequence[str]]) -> str:
     """The verdicts by the names of their pages; `reports`: the other files of each, by the same names."""
     failed = sum(verdict.passed is False for verdict in verdicts.values())
+    undecided = sum(verdict.passed is None for verdict in verdicts.values())
+    title = f"{len(verdicts)} scenario{'s' * (len(verdicts) != 1)}, {failed} failed"
     lines = sorted(verdicts.items(), key=lambda each: (False, None, True).index(each[1].passed))
     return filled(
         "index.html",
         asset("index.js"),
-        title=f"{len(verdicts)} scenarios, {failed} failed",
+        title=f"{title}, {undecided} inconclusive" if undecided else title,
         rows="\n".join(_row(page, verdict, reports.get(page, ())) for page, verdict in lines),
     )
 
@@ -40,10 +43,13 @@ def _row(page: str, verdict: Verdict, others: Sequence[str]) -> str:
 def _outcome(verdict: Verdict) -> tuple[str, str]:
     """As the page's style calls it, and in words."""
     if verdict.failures:
-        return "failed", "not as expected"
+        return "failed", "FAIL"
     if verdict.undecided:
-        return "", "not decided"
-    return ("passed", "as expected") if verdict.begin.expect.stated else ("", "nothing expected")
+        return "", "INCONCLUSIVE"
+    if not verdict.begin.expect.stated:
+        return "", "no expectations"
+    gone = [str(fate) for fate in (Fate.LOST, Fate.STRANDED) if any(write.fate is fate for write in verdict.writes)]
+    return ("expected", f"PASS: {' and '.join(gone)}, as expected") if gone else ("passed", "PASS")
 
 
 def _sentence(verdict: Verdict) -> str:

@@ -21,7 +21,7 @@ from failsim.report.page.legible import legible
 NETWORK = "Network"
 
 CONNECTED = "connected"
-NOBODY = "nobody"
+NOBODY = "no members"
 
 STORE_FAULTS = ("quorum-", "share-", "ignore-")
 NETWORK_FAULTS = ("partition", "heal", "network-loss", "network-delay")
@@ -96,7 +96,7 @@ class _Picture:
         self._row((self.quorum, RowKind.FAULTS, ""), "faults", _runs(ailing, last))
         for network in self.networks:
             self._row((self.network, RowKind.CUTS, network), network, self._ailments(network, last))
-        self._row((self.network, RowKind.MEMBERS, ""), "cluster", self._members(last))
+        self._row((self.network, RowKind.MEMBERS, ""), "members", self._members(last))
 
     def _row(self, name: RowName, label: str, spans: list[tuple[int, int, str]] | None = None) -> None:
         lane, kind, _ = name

@@ -191,11 +191,11 @@ class _Fold:
         found = self.ledger.newest.get(name)
         at = clock(self.history[index].at)
         event = self.history[index]
-        text = "no image" if found is None else f"version {found.version}"
+        text = "not saved" if found is None else f"version {found.version}"
         if isinstance(event, events.ImageDamaged):
             text += f", damaged at {at}"
         elif found is not None:
-            text += f", saved at {at}" if index else ", saved before"
+            text += f", saved {at}" if index else ", initial"
         self.headings.append((index, len(self.nodes) + image, text))
 
 

@@ -6,6 +6,8 @@ Below that stands the run, as on every page. Holds: plain HTML, readable where n
 from __future__ import annotations
 
 import html
+import json
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from difflib import SequenceMatcher
 from typing import NamedTuple
@@ -13,12 +15,15 @@ from typing import NamedTuple
 from failsim.history.account import Entry, Location
 from failsim.history.verdict import Fate
 from failsim.judge.conditions import OwnerCondition
+from failsim.judge.result import Result, combined
 from failsim.judge.verdict import Verdict
 from failsim.report import account
 from failsim.report.page import document
 from failsim.report.page.legible import legible
+from failsim.report.result import procedure_summary
 from failsim.report.runbook import without_advice
-from failsim.report.talk import NO_TALK, TAKEN, Talk
+from failsim.report.summary import WORDS
+from failsim.report.talk import NO_TALK, Talk
 
 
 class _Mark(NamedTuple):
@@ -29,7 +34,7 @@ class _Mark(NamedTuple):
     why: str
 
 
-_RANK = ("", "passed", "failed")
+_RANK = ("", "passed", "unclear", "failed")
 
 
 def procedure_page(
@@ -39,21 +44,20 @@ def procedure_page(
     rests_on: Iterable[str],
     talk: Talk = NO_TALK,
     *,
-    proved: bool = True,
+    proved: Result = True,
     conditions: Sequence[OwnerCondition] = (),
     recommended: str = "",
 ) -> str:
     """`corrected`: the text that loses nothing, where this one does; `rests_on`: what was assumed and explored.
 
-    `proved`: no check has failed, or stayed undecided. `conditions`: the owners on which a pass depends.
+    `proved`: the combined result of the checks, if any. `conditions`: the owners on which a pass depends.
     `recommended`: what `--fix` does; it replaces each write's advice.
     """
     verdict = without_advice(verdict) if recommended else verdict
     lines = text.splitlines()
     told = _told(verdict)
     parts = [
-        '<section class="panel"><div class="panel-head"><h2>Line by line</h2>'
-        f'<span class="note">{_text(_summary(verdict, conditions, proved=proved))}</span></div>\n'
+        '<section class="panel"><div class="panel-head"><h2>Line by line</h2></div>\n'
         f'<table class="procedure"><tbody>\n{"".join(_rows(lines, told, talk))}</tbody></table></section>\n'
     ]
     if recommended:
@@ -68,33 +72,51 @@ def procedure_page(
     if corrected is not None:
         made = "".join(_marked(lines, corrected.splitlines()))
         parts.append(
-            '<section class="panel"><div class="panel-head"><h2>Corrected</h2><span class="note">It makes the same '
-            "changes, and all of them survive. Lines that are new or elsewhere are marked.</span></div>\n"
-            f"<pre>{made}</pre></section>\n"
+            '<section class="panel"><div class="panel-head"><h2>Corrected script</h2><span class="note">This version '
+            "makes the same changes, and all of them survive. New and moved lines are highlighted.</span>"
+            '<button type="button" class="copy primary" data-part="copy">Copy</button></div>\n'
+            f'<pre data-part="corrected" data-text="{html.escape(json.dumps(corrected))}">{made}</pre></section>\n'
         )
     if talk:
         where = f"line{'s' * (len(talk) > 1)} {', '.join(map(str, talk))}"
-        rests_on = [*rests_on, f"What was {TAKEN} changes nothing. That is a guess: read {where}."]
+        rests_on.append(f"Text on {where} was ignored as commentary. Check that it does not describe an action.")
     items = "".join(f"<li>{_text(each)}</li>" for each in rests_on)
-    parts.append(f'<section class="panel"><h2>What this rests on</h2><ul class="why">{items}</ul></section>\n')
+    parts.append(f'<section class="panel"><h2>Assumptions and scope</h2><ul class="why">{items}</ul></section>\n')
     return document.page(
-        verdict, before=f'<section class="approval" aria-label="The procedure">\n{"".join(parts)}</section>\n'
+        verdict,
+        heading=_headline(verdict, conditions, proved),
+        before=f'<section class="approval" aria-label="Script review">\n{"".join(parts)}</section>\n',
     )
 
 
-def _summary(verdict: Verdict, conditions: Sequence[OwnerCondition], *, proved: bool) -> str:
-    if verdict.passed is None:
-        return "Nothing is promised: not every line was run."
-    if not verdict.passed:
-        if not all(write.survives for write in verdict.writes):
-            return "Not every change survives the next failover."
-        return f"It does not do what it says: {verdict.failures[0]}"
-    if not proved:
-        return "This run loses nothing, but that is not proved of every schedule: see what this rests on."
-    if not verdict.writes:
-        return account.without_writes(verdict)
-    owners = " and ".join(f"{each.owner} owns {each.role}" for each in conditions if each.others)
-    return f"Every change survives the next failover{f', if {owners}' if owners else ''}."
+def _headline(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: Result) -> str:
+    """The result that the exit code reports, with counts and any failures that are not about a single write."""
+    word = WORDS[combined(verdict.passed, proved)]
+    counts = "".join(f"<li><b>{count:,}</b> {what}</li>" for what, count in _counts(verdict).items())
+    others = "".join(f"<li>{_text(str(each))}</li>" for each in verdict.failed if each.write is None)
+    return (
+        f'<div class="headline {word.lower()}"><h1>{word}: {_text(_summary(verdict, conditions, proved))}</h1>'
+        + (f'<ul class="counts">{counts}</ul>' if counts else "")
+        + (f'<ul class="why">{others}</ul>' if others else "")
+        + '<p data-part="title"></p></div>'
+    )
+
+
+def _counts(verdict: Verdict) -> dict[str, int]:
+    """The number of writes with each fate, and of lines that were not analyzed."""
+    fates = Counter(write.fate for write in verdict.writes)
+    counts = {f"change{'s' * (fates[fate] > 1)} {fate}": fates[fate] for fate in Fate if fates[fate]}
+    lines = len({each.location for each in verdict.unresolved})
+    return counts | ({f"line{'s' * (lines > 1)} not analyzed": lines} if lines else {})
+
+
+def _summary(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: Result) -> str:
+    """The terminal's summary of the run, unless a check found a worse result than this run has."""
+    if combined(verdict.passed, proved) is verdict.passed:
+        return procedure_summary(verdict, conditions)
+    if proved is False:
+        return "the script fails with some timings or faults, although not in the run shown here."
+    return "the run shown here passes, but not every timing could be checked."
 
 
 def _told(verdict: Verdict) -> dict[int, _Mark]:
@@ -114,7 +136,8 @@ def _told(verdict: Verdict) -> dict[int, _Mark]:
     for failure in verdict.failed:
         mark(failure.location, "failed", str(Fate.REJECTED), failure.why)
     for each in verdict.unresolved:
-        mark(each.location, "failed", "in doubt" if each.location.main_line in told else "not run", _reason(each))
+        outcome = "inconclusive" if each.location.main_line in told else "not analyzed"
+        mark(each.location, "unclear", outcome, _reason(each))
     for each in (*verdict.not_reached, *verdict.assumptions):
         mark(each.location, "", str(each.status), _reason(each))
     return told
@@ -129,9 +152,9 @@ def _rows(lines: Sequence[str], told: dict[int, _Mark], talk: Talk) -> Iterator[
         kind, fate, why = told.get(number, _Mark("", "", ""))
         note = f'<span class="note">{_text(why)}</span>' if why else ""
         if number in talk and (fate or talk[number] != " ".join(line.split())):
-            note += f'<span class="note">{TAKEN}: {_text(talk[number])}</span>'
+            note += f'<span class="note">Ignored as commentary: {_text(talk[number])}</span>'
         elif number in talk:
-            fate = "talk"
+            fate = "commentary"
         yield (
             f'<tr><td class="tally">{number}</td><td><code>{_text(line) or "&nbsp;"}</code>{note}</td>'
             f'<td class="{f"outcome {kind}".strip()}">{fate}</td></tr>\n'
@@ -146,4 +169,5 @@ def _marked(lines: Sequence[str], made: Sequence[str]) -> Iterator[str]:
 
 
 def _text(text: str) -> str:
-    return html.escape(legible(text))
+    """Escaped text in which a registry path can wrap after a backslash."""
+    return html.escape(legible(text.expandtabs(4))).replace("\\", "\\<wbr>")

@@ -9,7 +9,7 @@ class Events {
     this.history = history;
     this.moment = moment;
     this.onMatches = onMatches;
-    this.groups = new Set(history.groups.filter((group) => group !== "engine"));
+    this.groups = new Set(history.groups.filter((group) => group !== "internal"));
     this.lines = new Map();
     this.whole = false; // every line, in sight or not: for paper
     this.space = element("div", { class: "space", role: "presentation" });
@@ -42,7 +42,7 @@ class Events {
       filters.append(button);
     }
     where.append(
-      element("option", { value: "", text: "every node" }),
+      element("option", { value: "", text: "All nodes" }),
       ...this.history.nodes.map((node) => element("option", { value: node, text: node })),
     );
   }

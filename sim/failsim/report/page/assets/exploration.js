@@ -26,13 +26,13 @@ class Exploration {
   }
 
   _head() {
-    const { total, unit, complete } = this.told;
-    const all = complete ? ", which are all there are" : ", not all there are";
+    const { total, complete } = this.told;
+    const all = complete ? " (complete search)" : " (incomplete search)";
     return element(
       "div",
       { class: "panel-head" },
-      element("h2", { text: this.swept ? "What the runs came to" : "What the schedules come to" }),
-      element("span", { class: "moment", text: `${counted(total, unit)}${this.swept ? "" : all}` }),
+      element("h2", { text: this.swept ? "Results of the random runs" : "Results for all timings checked" }),
+      element("span", { class: "moment", text: `${counted(total, this.swept ? "run" : "timing")}${this.swept ? "" : all}` }),
     );
   }
 
@@ -41,16 +41,16 @@ class Exploration {
     return [
       labels.length ? element("ul", { class: "fates" }, ...labels.map((each) => this._label(each))) : null,
       ...left.map((line) =>
-        element("p", { class: "undecided" }, element("b", { text: "Not decided: " }), isolated(line)),
+        element("p", { class: "undecided" }, element("b", { text: "Inconclusive: " }), isolated(line)),
       ),
       failures.length ? this._failures(failures) : null,
       passed && expected && !this.swept
         ? element("p", {
-            class: "outcome passed",
-            text: "Every expectation holds in every schedule: there is no other",
+            class: labels.some(({ fates }) => /lost|stranded/.test(fates)) ? "outcome expected" : "outcome passed",
+            text: "PASS: the result is as expected for every possible timing",
           })
         : null,
-      expected ? null : element("p", { class: "outcome", text: "Nothing was expected" }),
+      expected ? null : element("p", { class: "outcome", text: "The scenario has no expectations to check." }),
     ].filter(Boolean);
   }
 
@@ -60,7 +60,7 @@ class Exploration {
     return element(
       "details",
       { class: "bounds", open: bounds.length <= 8 },
-      element("summary", { text: "Within these bounds" }),
+      element("summary", { text: "Timings and faults that were checked" }),
       element("ul", {}, ...bounds.map((line) => element("li", {}, isolated(line)))),
     );
   }
@@ -72,22 +72,22 @@ class Exploration {
       isolated(label, { class: "label" }),
       ` ${heading}`,
       ...(fates.length > 1 ? fates.flatMap((fate, at) => [at ? ", " : ": ", ...fatesOrName(fate)]) : []),
-      fates.length && without ? `; its step makes no write in ${counted(without, "schedule")}` : null,
+      fates.length && without ? `; the step writes nothing in ${counted(without, "timing")}` : null,
     );
   }
 
   _failures(failures) {
     const { counterexample } = this.told;
     const see = ({ currentTarget }) =>
-      this.openRun(counterexample, "the shortest schedule that is not as expected", currentTarget);
+      this.openRun(counterexample, "Simplest failing run", currentTarget);
     return element(
       "div",
       { class: "failures" },
-      element("p", {}, element("b", { text: "Not as expected" })),
+      element("p", {}, element("b", { text: "FAIL: not as expected" })),
       element("ul", {}, ...failures.map((line) => element("li", {}, isolated(line)))),
       counterexample === null
         ? null
-        : element("button", { type: "button", text: "See the shortest such schedule", on: { click: see } }),
+        : element("button", { type: "button", text: "Show the simplest failing run", on: { click: see } }),
     );
   }
 
@@ -100,12 +100,12 @@ class Exploration {
       label ? isolated(label, { class: "label" }) : null,
       label ? `, by ${what}` : "Anomalies",
     );
-    const titles = this.swept ? ["Outcome", "Share", "Runs"] : ["Outcome", "The shortest way to it", "Schedules"];
+    const titles = this.swept ? ["Result", "Share", "Runs"] : ["Result", "Simplest example", "Timings"];
     const head = element(
       "tr",
       {},
       ...titles.map((text) => element("th", { scope: "col", text })),
-      element("th", { scope: "col" }, element("span", { class: "hidden", text: "A run" })),
+      element("th", { scope: "col" }, element("span", { class: "hidden", text: "Example run" })),
     );
     return element(
       "table",
@@ -118,16 +118,16 @@ class Exploration {
 
   _outcome(outcome, label) {
     const { name, count, first, run } = outcome;
-    const which = this.swept ? first : "the shortest";
+    const which = this.swept ? first : "simplest example";
     const see =
       run === null
         ? null
         : element("button", {
             type: "button",
-            text: this.swept ? `See ${first}` : "See it",
-            "aria-label": this.swept ? null : `See the shortest way to ${name}`,
+            text: this.swept ? `Show ${first}` : "Show run",
+            "aria-label": this.swept ? null : `Show run: ${name}`,
             on: {
-              click: ({ currentTarget }) => this.openRun(run, `${label || "a run"}: ${name}, ${which}`, currentTarget),
+              click: ({ currentTarget }) => this.openRun(run, `${label || "Anomaly"}: ${name}, ${which}`, currentTarget),
             },
           });
     return element(
@@ -142,7 +142,7 @@ class Exploration {
 }
 
 function shareCell({ name, share, interval }) {
-  const percent = (part) => `${(100 * part).toFixed(part > 0 && part < 0.01 ? 2 : 1)}\u00a0%`;
+  const percent = (part) => `${(100 * part).toFixed(part > 0 && part < 0.01 ? 2 : 1)}%`;
   const said = percent(share) + (interval ? ` (${percent(interval[0])} to ${percent(interval[1])})` : "");
   return element(
     "td",
@@ -152,9 +152,9 @@ function shareCell({ name, share, interval }) {
   );
 }
 
-/** What is other in a schedule than in the run without a seed. */
+/** What is other in a schedule than in the default timing. */
 function departuresCell({ departures }) {
-  const lines = departures.length ? departures : ["the run without a seed"];
+  const lines = departures.length ? departures : ["the default timing"];
   return element(
     "td",
     {},

@@ -2,28 +2,28 @@
 // Shapes differ, so that nothing is said by colour alone; colours are Okabe and Ito's. Paths are in a box of -6 ... 6.
 
 const FATES = {
-  kept: { path: "M0-5A5 5 0 1 1 0 5A5 5 0 1 1 0-5Z", meaning: "still there, and safe" },
+  kept: { path: "M0-5A5 5 0 1 1 0 5A5 5 0 1 1 0-5Z", meaning: "survives a failover" },
   superseded: { path: "M0-5A5 5 0 1 1 0 5A5 5 0 1 1 0-5ZM0-5V5", meaning: "replaced by a later write" },
-  lost: { path: "M-4-4L4 4M4-4L-4 4", meaning: "undone" },
-  stranded: { path: "M0-5L5 4L-5 4Z", meaning: "on a node that does not host the resource" },
-  pending: { path: "M0-5A5 5 0 1 1 0 5A5 5 0 1 1 0-5ZM0-2V0.5L2 2", meaning: "not saved when the run ends" },
-  unprotected: { path: "M0-5L5 0L0 5L-5 0Z", meaning: "covered by no checkpoint" },
-  unknown: { path: "M-2.5-2.5A2.5 2.5 0 1 1 0 0.5V2M0 4.5V4.6", meaning: "nobody has read the checkpoint that decides it" },
+  lost: { path: "M-4-4L4 4M4-4L-4 4", meaning: "reverted or destroyed" },
+  stranded: { path: "M0-5L5 4L-5 4Z", meaning: "present on a node, but missing from a checkpoint; the next restore there reverts it" },
+  pending: { path: "M0-5A5 5 0 1 1 0 5A5 5 0 1 1 0-5ZM0-2V0.5L2 2", meaning: "not yet saved to the checkpoint when the run ends" },
+  unprotected: { path: "M0-5L5 0L0 5L-5 0Z", meaning: "not covered by a checkpoint, and missing on some nodes" },
+  unknown: { path: "M-2.5-2.5A2.5 2.5 0 1 1 0 0.5V2M0 4.5V4.6", meaning: "depends on a checkpoint whose contents are unknown" },
   rejected: { path: "M0-5A5 5 0 1 1 0 5A5 5 0 1 1 0-5ZM-3.5 3.5L3.5-3.5", meaning: "the command failed" },
-  open: { path: "M0-5A5 5 0 1 1 0 5A5 5 0 1 1 0-5Z", meaning: "what becomes of it is to be guessed" },
+  open: { path: "M0-5A5 5 0 1 1 0 5A5 5 0 1 1 0-5Z", meaning: "hidden until you show the answer" },
 };
 
 const FILLED = new Set(["kept", "stranded"]);
 
 const MARKS = {
   command: { path: "M-3-4.5L4.5 0L-3 4.5Z", filled: true, name: "command" },
-  save: { path: "M0-5L5 3H-5Z", filled: true, name: "save" },
-  restore: { path: "M0 5L5-3H-5Z", filled: true, name: "restore" },
-  undo: { path: "M0 5L5-3H-5Z", filled: true, name: "undoing" },
+  save: { path: "M0-5L5 3H-5Z", filled: true, name: "checkpoint saved" },
+  restore: { path: "M0 5L5-3H-5Z", filled: true, name: "checkpoint restored" },
+  undo: { path: "M0 5L5-3H-5Z", filled: true, name: "write reverted" },
   failure: { path: "M0-5L5 3H-5Z", filled: false, name: "failed save or restore" },
   fault: { path: "M1.5-6L-4 1H-0.5L-1.5 6L4-1H0.5Z", filled: true, name: "fault" },
   log: { path: "M-4-4H4V4H-4ZM0-2.2V0.6M0 2.2V2.3", filled: false, name: "event log" },
-  engine: { path: "M0-2.5V2.5", filled: false, name: "engine" },
+  engine: { path: "M0-2.5V2.5", filled: false, name: "internal" },
   state: { path: "M0-3V3", filled: false, name: "state" },
 };
 

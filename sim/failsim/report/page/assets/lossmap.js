@@ -19,9 +19,9 @@ const HATCHES = {
 
 /** What a slider does with keys beside its own. */
 const KEYS = [
-  ["Shift \u2190 \u2192", "a microsecond;"],
-  ["Page Up", "to where other fates begin;"],
-  ["Page Down", "to where others end"],
+  ["Shift \u2190 \u2192", "moves by one microsecond."],
+  ["Page Up", "jumps to the next change in the result."],
+  ["Page Down", "jumps to the previous one."],
 ];
 
 class LossMap {
@@ -39,7 +39,7 @@ class LossMap {
       { class: "panel loss-map" },
       element("div", { class: "panel-head" }, element("h2", { text: "Loss map" }), this._choice(), this.legend),
       ...map.left.map((line) =>
-        element("p", { class: "undecided" }, element("b", { text: "Not decided: " }), isolated(line)),
+        element("p", { class: "undecided" }, element("b", { text: "Inconclusive: " }), isolated(line)),
       ),
       element(
         "div",
@@ -65,7 +65,7 @@ class LossMap {
   _choice() {
     if (this.labels.length < 2) return isolated(this.label, { class: "label" });
     const options = this.labels.map((label) => element("option", { value: label, text: label }));
-    const choice = element("select", { "aria-label": "Writes of" }, ...options);
+    const choice = element("select", { "aria-label": "Write to show" }, ...options);
     choice.addEventListener("change", () => {
       this.label = choice.value;
       this._draw();
@@ -134,7 +134,7 @@ class LossMap {
   /** What becomes of the writes at the instant that is looked at: in words, and to those who hear the sliders. */
   _tell() {
     const fates = this.fatesAt(this.point);
-    const said = fates.join(" or ") || (this.map.complete ? "no run goes that way" : "not explored");
+    const said = fates.join(" or ") || (this.map.complete ? "this timing cannot occur" : "not checked");
     this.sliders.forEach(({ range, time }, axis) => {
       range.value = this.point[axis];
       time.textContent = exactly(this.point[axis]);
@@ -146,7 +146,7 @@ class LossMap {
             isolated(this.label, { class: "label" }),
             " is ",
             ...fates.flatMap((fate, at) => [at ? " or " : "", ...fatesOrName(fate)]),
-            fates.length > 1 ? ": something beside this decides" : "",
+            fates.length > 1 ? ", depending on other timings or faults" : "",
           ]
         : [said]),
     );
@@ -186,11 +186,11 @@ class LossMap {
         element("td", {}, isolated(words)),
       ),
     );
-    const titles = ["Fates", "Where"].map((text) => element("th", { scope: "col", text }));
+    const titles = ["Result", "When"].map((text) => element("th", { scope: "col", text }));
     return element(
       "details",
       {},
-      element("summary", { text: `${counted(this.map.regions.length, "region")}, with exact bounds` }),
+      element("summary", { text: `Exact time ranges (${counted(this.map.regions.length, "region")})` }),
       element("table", {}, element("thead", {}, element("tr", {}, ...titles)), element("tbody", {}, ...rows)),
     );
   }
@@ -240,7 +240,7 @@ class MapPicture {
         width: size[0],
         height: size[1],
         role: "img",
-        "aria-label": `What becomes of ${label} by ${this.windows.map(([name]) => name).join(" and ")}; the sliders below tell it for any instant.`,
+        "aria-label": `Result of ${label} by the time of ${this.windows.map(([name]) => name).join(" and ")}. Use the sliders to read the result for any time.`,
       },
       hatches(this.fates),
       drawn("rect", { class: "ground", x: this.left, y: EDGE.top, width: this.width, height: this.height }),

@@ -15,6 +15,9 @@ function begin() {
     content.guess = false;
     compose();
   });
+  page.copy?.addEventListener("click", () =>
+    copied(page.corrected, page.copy, JSON.parse(page.corrected.dataset.text)),
+  );
   compose();
 }
 
@@ -23,7 +26,7 @@ function compose() {
   const { guess } = content;
   document.body.classList.toggle("guessing", Boolean(guess));
   page.answer.hidden = !guess;
-  page.title.replaceChildren(isolated(guess ? "What becomes of the change?" : content.title));
+  page.title.replaceChildren(isolated(guess ? "What happens to the change?" : content.title));
   document.title = page.title.textContent;
   page.main.replaceChildren();
   Object.assign(shown, { views: [], active: null });
@@ -63,7 +66,7 @@ function openRun(number, name, pressed) {
     pressed.focus();
   };
   view.parts.outcome.after(
-    element("button", { type: "button", class: "back", text: "Back to the outcomes", on: { click: back } }),
+    element("button", { type: "button", class: "back", text: "Back to the results", on: { click: back } }),
   );
   view.root.tabIndex = -1;
   view.root.focus({ preventScroll: true });
@@ -151,7 +154,7 @@ function comparedFates(runs) {
       element(
         "th",
         { scope: "row" },
-        isolated(label || "without a label"),
+        isolated(label || "unlabeled"),
         differs
           ? element("span", { class: "differs-sign", role: "img", "aria-label": "differs", text: "\u2260" })
           : null,
@@ -162,10 +165,10 @@ function comparedFates(runs) {
   return element(
     "section",
     { class: "panel comparison" },
-    element("h2", { text: "What became of the writes" }),
+    element("h2", { text: "Result of each write" }),
     element(
       "div",
-      { class: "scroll", tabindex: "0", role: "group", "aria-label": "Fates compared" },
+      { class: "scroll", tabindex: "0", role: "group", "aria-label": "Results compared" },
       element(
         "table",
         {},

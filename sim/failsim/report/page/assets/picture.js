@@ -57,6 +57,10 @@ class Picture {
 
   /** Writes whose data stands at the same time get tracks of their own, as long as there are few. */
   _layTracks(row) {
+    if (row.kind === "commands" && row.events.length > 2 && row.events.length <= MANY_LINES) {
+      row.tracks = 2; // alternating, which leaves room for their captions
+      row.events.forEach((event, at) => this.track.set(event, at % 2));
+    }
     const writes = row.events.map((event) => this.history.writeAt(event)).filter(Boolean);
     if (row.kind !== "registry" || writes.length > MANY_LINES) return;
     const free = [];
@@ -265,7 +269,7 @@ class Picture {
     if (room < 14) return;
     const { ink, colours } = this;
     ink.font = `11px ${colours.font}`;
-    const shown = fitted(ink, text, room);
+    const shown = fitting(ink, [text, text.replace(/^O(n|ff)line(?=Pending$)/, "")], room);
     if (!shown) return;
     ink.textBaseline = "middle";
     ink.lineWidth = 3;
@@ -411,7 +415,8 @@ class Picture {
     const { ink, colours } = this;
     const look = this.look(event);
     ink.font = `${look === "command" || look === "fault" ? 400 : 600} 11px ${colours.font}`;
-    const shown = said.find((text) => ink.measureText(text).width <= room) ?? fitted(ink, said.at(-1), room);
+    const shown = fitting(ink, said, room);
+    if (!shown) return;
     ink.globalAlpha = this._strength(event);
     ink.fillStyle = colours.paper;
     ink.fillRect(x + 8, this.y(event) - 7, ink.measureText(shown).width + 8, 14);
@@ -427,10 +432,13 @@ class Picture {
     const look = this.look(event);
     if (write) {
       const change = this.history.change(event);
-      return write.label ? [`${write.label}: ${change}`, change, write.label] : [change];
+      const short = [change, change.replace(/^.*? = /, "")];
+      return write.label ? [`${write.label}: ${change}`, ...short, write.label] : short;
     }
-    if (look === "undo") return [this.history.text(event), "undone"];
-    return look === "command" || look === "fault" ? [this.history.text(event)] : [];
+    if (look === "undo") return [this.history.text(event), "reverted"];
+    const text = this.history.text(event);
+    if (look === "fault") return [text, text.replace(/ \(.*/, ""), "Fault"];
+    return look === "command" ? [text, ...commandNames(text)] : [];
   }
 
   _paintBar(row, from, to, x) {
@@ -531,12 +539,15 @@ function coloursOf(node) {
   };
 }
 
-function fitted(ink, text, room) {
-  if (ink.measureText(text).width <= room) return text;
-  if (room < 26) return "";
-  let length = Math.max(1, Math.floor((text.length * room) / ink.measureText(text).width) - 1);
-  while (length > 1 && ink.measureText(`${text.slice(0, length)}\u2026`).width > room) length -= 1;
-  return length > 1 ? `${text.slice(0, length)}\u2026` : "";
+/** The first text that fits whole. A label is never cut off; the tooltip always has the full text. */
+const fitting = (ink, texts, room) => texts.find((text) => ink.measureText(text).width <= room);
+
+/** Short names for a command, longest first: `reg add`, `cluster resource /offline`, `/offline`. */
+function commandNames(command) {
+  const [program, ...rest] = command.replace(/^[^\s:]+: /, "").split(" ");
+  const name = /^[a-z]+$/.test(rest[0] ?? "") ? `${program} ${rest[0]}` : program;
+  const action = /^cluster(\.exe)?$/i.test(program) && rest.find((word) => word.startsWith("/"));
+  return action ? [`${name} ${action}`, `${program} ${action}`, action] : [name, name.split("-")[0]];
 }
 
 function roundStep(least) {

@@ -2,7 +2,9 @@
 // differs from the checkpoint is marked, in colour where it is somebody's write and not just older; what the shown event
 // changed is marked as well; a value's name opens its biography.
 
-const NARROWEST = 116;
+const NARROWEST = 92;
+const WIDEST_NAME = 132;
+const NAME_PADDING = 38;
 const PAGE_OF_ROWS = 300;
 const PAGE_OF_LIFE = 60;
 
@@ -74,7 +76,7 @@ class Registries {
     this.parts.registries.replaceChildren(
       ...(tables.length
         ? tables
-        : [element("p", { class: "note", text: "No checkpoint covers a key, and nothing was written." })]),
+        : [element("p", { class: "note", text: "There are no checkpoints and no registry changes." })]),
     );
     this.update();
   }
@@ -93,7 +95,7 @@ class Registries {
       bodies.at(-1).append(...this._rows(row, section));
     }
     const table = element("table", { class: "values" }, this._head(section), ...bodies);
-    table.style.minWidth = `${NARROWEST * (section.places.length + 1)}px`;
+    this._fitNames(table, shown.slice(0, limit), section.places.length);
     const hidden = rows.filter(
       (row) => this.data.cells[row][1] !== null && !(this.all || this.telling.has(row)),
     ).length;
@@ -105,16 +107,29 @@ class Registries {
       hidden > 0
         ? element("p", {
             class: "note",
-            text: `${counted(hidden, "value")} the same everywhere at all times: not shown.`,
+            text: `${counted(hidden, "unchanged value is", "unchanged values are")} hidden. Select "All values" to see everything.`,
           })
         : null,
     );
   }
 
+  /** Make the first column as wide as the longest value name. Long names get a line above their data instead. */
+  _fitNames(table, rows, places) {
+    const ink = element("canvas").getContext("2d");
+    ink.font = `13px ${getComputedStyle(document.body).fontFamily}`;
+    const names = ["Value", ...rows.map((row) => this.data.cells[row][1] ?? "(key)")];
+    const width = Math.ceil(Math.max(...names.map((name) => ink.measureText(name).width))) + NAME_PADDING;
+    const stacked = width > WIDEST_NAME;
+    table.classList.toggle("stacked", stacked);
+    table.style.setProperty("--name", `${width}px`);
+    table.style.setProperty("--places", places);
+    table.style.minWidth = `${NARROWEST * places + (stacked ? 0 : width)}px`;
+  }
+
   _more(section, count) {
     return element("button", {
       type: "button",
-      text: `Show ${number.format(Math.min(count, PAGE_OF_ROWS))} of ${counted(count, "more row")}`,
+      text: `Show more (${counted(count, "row")} remaining)`,
       on: {
         click: () => {
           this.limit.set(section, (this.limit.get(section) ?? PAGE_OF_ROWS) + PAGE_OF_ROWS);
@@ -141,7 +156,7 @@ class Registries {
     const name = element(
       "th",
       { scope: "rowgroup", colspan: section.places.length + 1 },
-      isolated(this.data.keys[key]),
+      breakable(this.data.keys[key]),
     );
     return element("tr", { class: "key" }, name);
   }
@@ -155,7 +170,7 @@ class Registries {
         type: "button",
         class: "value-name",
         "aria-expanded": String(this.open.has(row)),
-        title: "Its biography",
+        title: "Show the history of this value",
         on: { click: () => this._toggle(row) },
       },
       isolated(name ?? "(key)"),
@@ -272,7 +287,7 @@ class Registries {
           {
             type: "button",
             class: `tag fate-${write.fate}${this.moment.following === write ? " followed" : ""}`,
-            title: `Follow ${write.name}: ${write.fate}`,
+            title: `Highlight ${write.name} (${write.fate})`,
             on: { click: () => this.moment.follow(write) },
           },
           fateIcon(write.fate),
@@ -281,7 +296,7 @@ class Registries {
       );
     }
     if (standing.length > 2)
-      cell.append(element("span", { class: "type", text: `and ${counted(standing.length - 2, "write")} more` }));
+      cell.append(element("span", { class: "type", text: `and ${counted(standing.length - 2, "more write")}` }));
   }
 
   // --- biographies -------------------------------------------------------------------------------------------------
@@ -317,15 +332,15 @@ class Registries {
       element(
         "p",
         { class: "life-title" },
-        "Biography of ",
+        "History of ",
         isolated(this.data.cells[row][1] ?? this.data.keys[this.data.cells[row][0]]),
       ),
       ...(first > 0
-        ? [element("p", { class: "note", text: `${counted(first, "earlier change")}; go back in time to see them.` })]
+        ? [element("p", { class: "note", text: `${counted(first, "earlier change")} not shown. Step back to see more.` })]
         : []),
-      life.length ? list : element("p", { class: "note", text: "It never changes." }),
+      life.length ? list : element("p", { class: "note", text: "This value never changes." }),
       ...(rest > 0
-        ? [element("p", { class: "note", text: `${counted(rest, "later change")}; go on in time to see them.` })]
+        ? [element("p", { class: "note", text: `${counted(rest, "later change")} not shown. Step forward to see more.` })]
         : []),
     );
   }
@@ -349,7 +364,7 @@ class Registries {
         "span",
         { class: "change" },
         isolated(words(delta.before)),
-        same ? " stays" : " \u2192 ",
+        same ? " (unchanged)" : " \u2192 ",
         same ? null : isolated(words(delta.value)),
       ),
       isolated(this.history.text(delta.event), { class: "what" }),

@@ -11,8 +11,11 @@ class RunView {
     this._summarise(alone);
     const runs = document.querySelector("[data-part=main] .runs");
     runs.append(fragment);
-    // Beside others the pictures come first: what became of the writes stands in a table above them.
-    if (runs.matches(".compared")) this.parts.events.closest(".panel").before(this.parts.verdict);
+    // In a comparison the values and the timeline come first, so that a projector shows both without scrolling.
+    if (runs.matches(".compared")) {
+      this.parts.events.closest(".panel").before(this.parts.verdict);
+      this.parts.stage.before(this.parts.registries.closest(".panel"));
+    }
     this.history = new History(run);
     this.fold = new Fold(run.registries);
     this.moment = new Moment(this.history, this.fold);
@@ -31,7 +34,7 @@ class RunView {
   _summarise(alone) {
     const { name, settings, outcome } = this.parts;
     const { verdict } = this.run;
-    name.append(alone ? "The run" : isolated(this.run.name));
+    name.append(alone ? "Simulated run" : isolated(this.run.name));
     name.classList.toggle("hidden", alone);
     settings.append(
       isolated(this.run.file),
@@ -41,13 +44,14 @@ class RunView {
     const bad = verdict.failures.length;
     if (!bad && verdict.undecided) {
       outcome.hidden = false;
-      outcome.textContent = "Not decided: a line was not run, or is in doubt";
+      outcome.textContent = "INCONCLUSIVE: at least one line could not be analyzed";
       return;
     }
     outcome.hidden = !bad && !verdict.expected;
-    outcome.textContent = bad ? "Not as the scenario expects" : "As the scenario expects";
     // An expected loss is a loss: only where no change is gone there is a tick.
-    const gone = verdict.kinds.some(([, fate]) => fate === "lost" || fate === "stranded");
+    const gone = ["lost", "stranded"].filter((each) => verdict.kinds.some(([, fate]) => fate === each)).join(" and ");
+    if (bad) outcome.textContent = "FAIL: not as expected";
+    else outcome.textContent = gone ? `Result: ${gone}, as expected` : "PASS: as expected";
     outcome.classList.add(bad ? "failed" : gone ? "expected" : "passed");
   }
 
@@ -122,21 +126,21 @@ class RunView {
       " ",
       isolated(node, { class: "where" }),
       " ",
-      isolated(history.text(event)),
+      breakable(history.text(event)),
     );
     const causes = history.because(event);
     parts.causes.replaceChildren(
-      ...(causes.length ? ["because "] : []),
+      ...(causes.length ? ["Caused by: "] : []),
       ...causes
         .slice(0, 3)
         .flatMap((cause, at) => [
-          at ? " and " : "",
+          at ? "; " : "",
           element(
             "button",
             { type: "button", class: "cause", on: { click: () => this.moment.seek(cause) } },
             element("span", { class: "time", text: clock(history.at[cause]) }),
             " ",
-            isolated(history.text(cause)),
+            breakable(history.text(cause)),
           ),
         ]),
     );

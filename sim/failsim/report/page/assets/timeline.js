@@ -86,8 +86,8 @@ class Timeline {
     gutter.style.height = `${this.picture.height}px`;
     canvas.setAttribute(
       "aria-label",
-      `${counted(this.history.count, "event")} in lanes for ` +
-        `${this.picture.lanes.join(", ")}. The list of events below says the same in words.`,
+      `${counted(this.history.count, "event")} on a timeline for ` +
+        `${this.picture.lanes.join(", ")}. The event list has the same information as text.`,
     );
   }
 

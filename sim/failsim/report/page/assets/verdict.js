@@ -21,8 +21,8 @@ class VerdictView {
       element(
         "details",
         { class: "failures", open: !this.parts.verdict.closest(".compared") },
-        element("summary", { text: `${counted(failures.length, "expectation does", "expectations do")} not hold` }),
-        element("ul", {}, ...failures.map((failure) => element("li", {}, isolated(failure)))),
+        element("summary", { text: `${counted(failures.length, "expectation")} failed` }),
+        element("ul", {}, ...failures.map((failure) => element("li", {}, breakable(failure)))),
       ),
     ];
   }
@@ -38,7 +38,7 @@ class VerdictView {
         node ? " on " : null,
         node ? isolated(node) : null,
         ": ",
-        isolated(detail),
+        breakable(detail),
       ),
     );
   }
@@ -53,7 +53,7 @@ class VerdictView {
     const sorted = [...kinds.values()].sort(
       ([one], [other]) => SEVERITY.indexOf(one.fate) - SEVERITY.indexOf(other.fate),
     );
-    if (!sorted.length) return [element("p", { class: "note", text: "Nothing was written." })];
+    if (!sorted.length) return [element("p", { class: "note", text: "No registry changes were made." })];
     const few = this.history.writes.length <= PAGE_OF_CARDS;
     const told = few ? this._cards(sorted.flat()) : sorted.map((writes) => this._kind(writes));
     return [element("div", { class: few ? "told" : "told many" }, ...told)];
@@ -68,7 +68,7 @@ class VerdictView {
       element(
         "summary",
         {},
-        isolated(label || "without a label", { class: "label" }),
+        isolated(label || "unlabeled", { class: "label" }),
         " ",
         fateBadge(fate, cause),
         element("span", { class: "tally", text: `${number.format(writes.length)}` }),
@@ -80,7 +80,7 @@ class VerdictView {
       const next = writes.slice(shown, shown + PAGE_OF_CARDS);
       more.before(...this._cards(next));
       shown += next.length;
-      more.textContent = `Show ${Math.min(PAGE_OF_CARDS, writes.length - shown)} of ${number.format(writes.length - shown)} more`;
+      more.textContent = `Show more (${number.format(writes.length - shown)} remaining)`;
       more.hidden = shown === writes.length;
     };
     more.addEventListener("click", add);
@@ -103,7 +103,7 @@ class VerdictView {
       type: "button",
       class: "follow",
       "aria-pressed": "false",
-      text: "Follow",
+      text: "Highlight",
       on: { click: () => this.moment.follow(write) },
     });
     this.follows.set(write, follow);
@@ -118,8 +118,8 @@ class VerdictView {
           "div",
           {},
           story
-            ? element("ul", { class: "why" }, ...story.why.map((sentence) => element("li", {}, isolated(sentence))))
-            : element("p", { class: "note", text: "Told like the first of its kind: same fate, same cause." }),
+            ? element("ul", { class: "why" }, ...story.why.map((sentence) => element("li", {}, breakable(sentence))))
+            : element("p", { class: "note", text: "Same result and cause as the first write in this group." }),
           element("p", { class: "steps" }, ...this._steps(write), follow),
         ),
         story?.advice.length ? this._advice(story.heading, story.advice) : null,
@@ -129,8 +129,8 @@ class VerdictView {
 
   /** The moments of a write, each a button that goes there. */
   _steps(write) {
-    const steps = [[write.event, "made"]];
-    const words = { save: "saved", undo: "undone", replace: "replaced" };
+    const steps = [[write.event, "written"]];
+    const words = { save: "saved", undo: "reverted", replace: "replaced" };
     for (const arrow of this.history.pathOf(write)) {
       if (arrow.kind === "restore") {
         if (this.history.carried(arrow.to).includes(write.id)) steps.push([arrow.to, "restored"]);
@@ -147,7 +147,7 @@ class VerdictView {
             type: "button",
             class: "time",
             on: { click: () => this.moment.seek(step[0]) },
-            text: `${step[1]} ${clock(this.history.at[step[0]])}`,
+            text: `${step[1]} at ${clock(this.history.at[step[0]])}`,
           }),
     );
   }
@@ -171,16 +171,17 @@ class VerdictView {
   }
 }
 
-async function copied(node, button) {
+/** Copy text to the clipboard. If the browser refuses, the node stays selected for Ctrl+C. */
+async function copied(node, button, text = node.textContent) {
   const range = document.createRange();
   range.selectNodeContents(node);
   getSelection().removeAllRanges();
   getSelection().addRange(range);
   try {
-    await navigator.clipboard.writeText(node.textContent);
+    await navigator.clipboard.writeText(text);
     button.textContent = "Copied";
   } catch {
-    button.textContent = "Selected";
+    button.textContent = "Press Ctrl+C";
   }
   setTimeout(() => {
     button.textContent = "Copy";

@@ -16,6 +16,12 @@ function element(tag, attributes = {}, ...children) {
 /** Text that keeps its own direction, whatever stands around it. */
 const isolated = (text, attributes = {}) => element("bdi", { ...attributes, text });
 
+/** Like `isolated`, but a long registry path wraps after a backslash instead of inside a name. */
+function breakable(text, attributes = {}) {
+  const pieces = text.split(/(?<=\\)/).flatMap((piece, at) => (at ? [element("wbr"), piece] : [piece]));
+  return element("bdi", attributes, ...pieces);
+}
+
 /** The parts of a page or a run, by `data-part`. */
 function partsOf(root) {
   const parts = {};
