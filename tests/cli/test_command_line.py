@@ -17,8 +17,7 @@ import pytest
 from failsim.cli import COMMANDS, main
 from failsim.history.lines import from_lines
 from failsim.judge.verdict import Verdict
-from failsim.report.demo import play
-from failsim.report.terminal import show
+from failsim.report.scenario_result import show
 from rich.console import Console
 
 from tests import sizes
@@ -107,7 +106,7 @@ def test_the_demo_writes_its_scenario_to_begin_with(capsys: pytest.CaptureFixtur
     assert "".join(out.split()).endswith(f"failsimrun{file}")
     assert called(capsys, "run", str(file))[0] == 0
     status, out, err = called(capsys, "demo", *page, "--scenario", str(file))
-    assert (status, out, err) == (2, "", f"{file}: is there already; name a new file\n")
+    assert (status, out, err) == (2, "", f"{file}: file already exists; choose another name\n")
 
 
 def test_version(capsys: pytest.CaptureFixture[str]) -> None:
@@ -389,17 +388,6 @@ def test_it_runs_from_any_folder(tmp_path: Path) -> None:
     assert done.returncode == 0
 
 
-def test_the_demo_tells_the_story_and_the_cure_works() -> None:
-    out = io.StringIO()
-    assert play(
-        Console(file=out, width=100),
-        lambda: Path(EDIT).read_text(encoding="utf-8"),
-        lambda text: failsim.run(failsim.loads(text)),
-    )
-    told = out.getvalue()
-    assert told.index("LOST (offline-edit)") < told.index("Fix: make this change before") < told.index("KEPT")
-
-
 @pytest.mark.parametrize("name", NAMES)
 def test_every_story_can_be_shown(name: str) -> None:
     out = io.StringIO()
@@ -432,7 +420,7 @@ def test_a_run_whose_time_stands_still_ends(
 def test_a_question_is_put_without_its_answer(capsys):
     status, out, err = called(capsys, "run", str(EDIT), "--guess")
     assert (status, err) == (0, "")
-    assert out.endswith("What becomes of 'edit'?\n")
+    assert out.endswith("What happens to 'edit'?\n")
     assert "lost" not in out.lower()
     assert called(capsys, "run", str(EDIT), "--guess", "--json")[0] == 2
 
