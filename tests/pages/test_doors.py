@@ -71,8 +71,8 @@ def test_a_check_has_a_page_with_its_map(capsys: pytest.CaptureFixture[str], tmp
     both = ("--map", "edit", "--map", "step/2", "--page", str(file))
     status, out, err = called(capsys, "check", race, "--jobs", "1", *both)
     assert (status, err) == (1, f"{file}: written\n")
-    assert "edit DEPENDS on the schedule" in out
-    assert "across: step/1/1 from 10 s to 40 s" in out
+    assert "depends on the timing" in out
+    assert "step 1 (edit), 10 s to 40 s" in out
     text = file.read_text(encoding="ascii")
     assert '"unit":"schedule"' in text
     _, out, _ = called(capsys, "check", race, "--jobs", "1", "--json", *both)

@@ -92,7 +92,7 @@ def test_from_an_outcome_to_its_run(opened: Opened) -> None:
 
 def test_a_check_says_of_each_write_whether_it_depends(opened: Opened) -> None:
     there = opened(exploration(checked(), {"b": failsim.run(scenario("offline-edit"))}))
-    assert said(there, ".exploration .fates") == "edit DEPENDS on the schedule: kept, lost"
+    assert said(there, ".exploration .fates") == "edit depends on the timing: kept, lost"
     assert "14 timings (complete search)" in said(there, ".exploration")
     assert "PASS: the result is as expected for every possible timing" in said(there, ".exploration")
     rows = there.locator(".outcomes tbody tr")
@@ -108,12 +108,12 @@ def test_a_check_that_is_not_complete_says_what_is_left(opened: Opened) -> None:
     del document["writes"]["edit"]["fates"]["lost"]
     there = opened(exploration(document, {}))
     told = said(there, ".exploration")
-    assert "edit was KEPT so far" in told
+    assert "edit is kept in the timings checked" in told
     assert "(incomplete search)" in told
     assert "Inconclusive: 7 forks" in told
     assert "PASS" not in told
     document["writes"]["edit"]["fates"] = {}
-    assert "edit made NO WRITE so far" in said(opened(exploration(document, {})), ".exploration")
+    assert "edit made no registry change in the timings checked" in said(opened(exploration(document, {})), ".exploration")
 
 
 def test_where_nothing_is_expected_nothing_holds(opened: Opened) -> None:

@@ -37,7 +37,7 @@ def test_each_scenario_has_a_line_and_what_fails_stands_first(opened: Opened) ->
         "FAIL A manual edit made while the service is offline is lost"
         " writes: edit: expected kept, found lost (offline-edit) md trace.json"
     )
-    assert rows[1].startswith("PASS The same edit on the right node")
+    assert rows[1].startswith("PASS An edit made on the owner node")
     assert rows[1].endswith("edit kept")
     assert rows[2].startswith("no expectations")
 

@@ -50,7 +50,7 @@ STOP, START = "cluster res Spooler /offline\n", "cluster res Spooler /online\n"
 
 def approval(tmp_path, text, *options):
     """The exit code and the page of `failsim runbook --page`."""
-    script, file = tmp_path / "change.txt", tmp_path / "approval.html"
+    script, file = tmp_path / ("change.cmd" if ".exe" in text else "change.txt"), tmp_path / "approval.html"
     script.write_text(text, encoding="utf-8")
     cluster = str(ROOT / "scenarios" / "offline-edit.yaml")
     with pytest.raises(SystemExit) as end:
@@ -62,7 +62,7 @@ def approval(tmp_path, text, *options):
     ("text", "options", "code", "headline"),
     [
         (SET, (), 0, "PASS: "),
-        (STOP + SET + START, (), 1, "FAIL: 1 of 1 registry change"),
+        (STOP + SET + START, (), 1, "FAIL: 1 registry change is lost"),
         (SET + "vendor-tool.exe /apply\n", (), 3, "INCONCLUSIVE: 1 line"),
         (SET + STOP + START, ("--check",), 0, "PASS: "),
         (SET + STOP + START, ("--check", "--at-most", "1"), 3, "INCONCLUSIVE: "),

@@ -17,7 +17,7 @@ from failsim.report.check import bounds, heading
 from failsim.report.colours import COLOURS
 from failsim.report.moment import UNCOVERED, Entry, Moment, Table
 from failsim.report.page.legible import legible
-from failsim.report.regions import window, words
+from failsim.report.regions import words
 from failsim.report.sweep import percent
 
 Document = Mapping[str, Any]
@@ -91,10 +91,14 @@ def sweep(document: Document) -> str:
 
 def loss_map(document: Document) -> str:
     """The regions of each fate, in words."""
-    parts = [_title(document["scenario"], "Result by the time of " + " and ".join(map(window, document["windows"])))]
+    axes = " and ".join(document["axes"][name]["name"] for name in document["windows"])
+    parts = [_title(document["scenario"], f"Result depending on {axes}")]
     regions = sorted(document["regions"], key=lambda region: list(region["bounds"].values()))
     rows = [
-        (", ".join(f"{_text(label)} {_fate(fate)}" for label, fate in region["fates"].items()), _text(words(region)))
+        (
+            ", ".join(f"{_text(label)} {_fate(fate)}" for label, fate in region["fates"].items()),
+            _text(words(region, document)),
+        )
         for region in regions[:MANY]
     ]
     parts.append(_table(("result", "when"), rows))

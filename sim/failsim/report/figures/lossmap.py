@@ -40,12 +40,12 @@ def loss_map(
         if y:
             _draw_plane(regions, ax)
             _draw_key(regions, names, ax)
-            ax.set_ylabel(shown(f"time of {y} (s)"))
+            ax.set_ylabel(shown(f"{y} (s)"))
         else:
             _draw_strips(regions, names, ax)
         across = [corner[0] for region in regions for corner in region.corners]
         ax.set_xlim(min(across), max(across))
-        ax.set_xlabel(shown(f"time of {x} (s)"))
+        ax.set_xlabel(shown(f"{x} (s)"))
         if title:
             ax.set_title(wrapped(title, 60), pad=14 + 12 * -(-len(names) // 3) if y else 8)
         return ax

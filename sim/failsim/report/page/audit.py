@@ -10,9 +10,10 @@ from collections.abc import Iterable, Iterator
 
 from failsim.clusters.audit import Audit, Coverage, Finding
 from failsim.registry import as_typed
-from failsim.report.audit import MEANS, asked, counted, gaps, headline, instead
+from failsim.report.audit import MEANS, asked, gaps, headline, instead, verdict
 from failsim.report.page.document import asset, filled
 from failsim.report.page.legible import legible
+from failsim.report.summary import WORDS, counted
 
 OPEN = 20
 """So many findings of a kind are open at first; beyond that they are folded."""
@@ -20,10 +21,13 @@ OPEN = 20
 
 def audit_page(audit: Audit) -> str:
     """One file, for whoever decides which settings are meant."""
+    passed, summary = verdict(audit)
     return filled(
         "audit.html",
         asset("index.js"),
         title=_text(headline(audit)),
+        result=WORDS[passed].lower(),
+        headline=_text(f"{WORDS[passed]}: {summary}"),
         findings="".join(_findings(audit)),
         coverage=_coverage(audit.coverage),
         gaps=_gaps(gaps(audit)),

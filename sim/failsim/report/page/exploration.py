@@ -90,8 +90,10 @@ def _outcomes(shares: Document, numbers: Mapping[str, int]) -> Iterator[dict[str
 
 def _map(document: Document) -> dict[str, Any]:
     windows = document["windows"]
+    named = document if "axes" in document else None  # a map saved by an earlier release has no names for its axes
+    names = {name: named["axes"][name]["name"] if named else window(name) for name in windows}
     return {
-        "windows": [[legible(window(name)), *map(_micros, ends)] for name, ends in windows.items()],
+        "windows": [[legible(names[name]), *map(_micros, ends)] for name, ends in windows.items()],
         "complete": document["complete"],
         "left": [legible(line) for line in document["left"]],
         "regions": [
@@ -101,7 +103,7 @@ def _map(document: Document) -> dict[str, Any]:
                 "difference": [*map(_micros, region.get("difference", ()))],
                 "sum": [*map(_micros, region.get("sum", ()))],
                 "outline": corners(region, [*windows]),
-                "words": legible(words(region)),
+                "words": legible(words(region, named)),
             }
             for region in document["regions"]
         ],

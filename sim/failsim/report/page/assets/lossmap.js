@@ -240,7 +240,7 @@ class MapPicture {
         width: size[0],
         height: size[1],
         role: "img",
-        "aria-label": `Result of ${label} by the time of ${this.windows.map(([name]) => name).join(" and ")}. Use the sliders to read the result for any time.`,
+        "aria-label": `Result of ${label} depending on ${this.windows.map(([name]) => name).join(" and ")}. Use the sliders to read the result for any time.`,
       },
       hatches(this.fates),
       drawn("rect", { class: "ground", x: this.left, y: EDGE.top, width: this.width, height: this.height }),
