@@ -88,15 +88,16 @@ def test_a_wrong_call_names_the_help_of_its_own_command(capsys: pytest.CaptureFi
 
 
 def test_a_scenario_that_expects_nothing_shows_nothing(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
-    """Neither a tick nor a proof: what became of the writes is said instead."""
+    """The last line says that nothing was checked, and the loss is reported."""
     file = tmp_path / "x.yaml"
     file.write_text(Path(EDIT).read_text(encoding="utf-8").split("expect:", maxsplit=1)[0], encoding="utf-8")
     for arguments in (("run",), ("check",), ("sweep", "--seeds", "1")):
         status, out, _ = called(capsys, *arguments, str(file))
         assert status == 0
-        assert "Nothing was expected; 'expect:' in the scenario says what must hold." in out
+        assert "the scenario has no 'expect:'" in out.splitlines()[-1]
+        assert "lost" in out
         assert "✓" not in out
-    assert "nothing was expected: edit lost" in called(capsys, "run", str(file), str(file))[1]
+    assert "is lost; the scenario has no 'expect:'" in " ".join(called(capsys, "run", str(file), str(file))[1].split())
 
 
 def test_the_demo_writes_its_scenario_to_begin_with(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
@@ -147,7 +148,7 @@ def test_a_full_or_closed_output_is_no_traceback(tmp_path: Path) -> None:
     full = by_shell(f"failsim run {EDIT} > /dev/full", tmp_path)
     assert full.returncode == 2
     assert full.stderr == (
-        "failsim: standard output cannot be written: No space left on device; name a place with room for it\n"
+        "failsim: standard output cannot be written: No space left on device; redirect it to another location\n"
     )
     closed = by_shell(f"failsim run {EDIT} >&-", tmp_path)
     assert (closed.returncode, closed.stderr) == (0, "")
@@ -207,7 +208,7 @@ def test_images_are_put_into_an_empty_folder(capsys: pytest.CaptureFixture[str],
     assert "Port = REG_DWORD 80" in out
     status, out, err = called(capsys, "run", EDIT, "--images", str(folder))
     assert (status, out) == (2, "")
-    assert "not an empty folder" in err
+    assert "the folder is not empty" in err
 
 
 def test_a_run_that_is_as_expected_is_status_0(capsys: pytest.CaptureFixture[str]) -> None:
@@ -283,10 +284,10 @@ WRONG = [
     (("run", EDIT, "--policy", "marge"), "is not one of"),
     (("profile", "nt4", "--release", "2016"), "for profile 'nt4'; must be NT 4.0, 2000 or 2003"),
     (("profile", "--release", "2016"), "--release requires a profile"),
-    (("run", EDIT, EDIT, "--history", "x"), "name one scenario"),
+    (("run", EDIT, EDIT, "--history", "x"), "accepts only one scenario"),
     (("run", EDIT, "--history", "/no/such/folder/x"), "cannot be written"),
-    (("run", EDIT, "--history", "x", "--stream", "y"), "leave the rest out"),
-    (("run", EDIT, EDIT, "--stream", "x"), "leave the rest out"),
+    (("run", EDIT, "--history", "x", "--stream", "y"), "cannot be used with --history"),
+    (("run", EDIT, EDIT, "--stream", "x"), "accepts only one scenario"),
     (("run", EDIT, "--stream", "/no/such/folder/x"), "cannot be written"),
     (("run", "no-such.yaml"), "file not found"),
     (("run", "."), "expected a YAML scenario or cluster file, found a folder; to audit a collected cluster"),
@@ -300,8 +301,8 @@ WRONG = [
     (("runbook", TIDY, "--cluster", EDIT, "--on", "NODE3"), "--on 'NODE3': no such node; did you mean 'NODE"),
     (("runbook", TIDY, "--cluster", EDIT, "--pace", "10"), "--pace '10': add a unit, such as 10s or 10min"),
     (("runbook", TIDY, "--cluster", EDIT, "--pace", "10s-5s"), "the range ends before it starts"),
-    (("runbook", TIDY, "--cluster", EDIT, "--seed", "1", "--check"), "exclude each other"),
-    (("runbook", TIDY, "--cluster", EDIT, "--jobs", "1"), "go with --check"),
+    (("runbook", TIDY, "--cluster", EDIT, "--seed", "1", "--check"), "--seed cannot be used with --check"),
+    (("runbook", TIDY, "--cluster", EDIT, "--jobs", "1"), "require --check"),
 ]
 
 
@@ -370,7 +371,9 @@ def test_no_line_of_a_story_ends_with_blanks() -> None:
 def test_no_line_is_wider_than_the_terminal_but_commands_to_copy(width: int, name: str) -> None:
     out = io.StringIO()
     show(failsim.run(scenario(name)), Console(file=out, width=width, highlight=False))
-    for line in out.getvalue().splitlines():
+    *lines, last = out.getvalue().splitlines()
+    assert last.startswith("PASS: "), "the summary is never wrapped, so that it stays the last line"
+    for line in lines:
         assert len(line) <= width or line.startswith("      ") or " " not in line.strip(), line
 
 
@@ -392,7 +395,7 @@ def test_it_runs_from_any_folder(tmp_path: Path) -> None:
 def test_every_story_can_be_shown(name: str) -> None:
     out = io.StringIO()
     show(failsim.run(scenario(name)), Console(file=out, width=100))
-    assert "expectations hold" in out.getvalue()
+    assert out.getvalue().splitlines()[-1].startswith("PASS: ")
 
 
 def test_a_run_whose_time_stands_still_ends(
@@ -432,7 +435,7 @@ def test_too_little_memory_is_one_line(monkeypatch: pytest.MonkeyPatch, capsys: 
     monkeypatch.setattr("failsim.scenario.loader.compose", run)
     status, out, err = called(capsys, "run", str(ROOT / "scenarios/offline-edit.yaml"))
     assert (status, out, err.count("\n")) == (2, "", 1)
-    assert "too little memory" in err
+    assert "out of memory" in err
 
 
 WRITING = {

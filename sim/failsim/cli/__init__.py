@@ -23,7 +23,7 @@ GROUPS = {
         "runbook": ("rehearsing", "Check whether a script's registry changes survive a failover"),
     },
     "Get started": {
-        "demo": ("demonstrating", "Show how a registry change is lost, and how to fix it"),
+        "demo": ("demonstrating", "Show how a registry change gets lost, and how to fix it"),
         "examples": ("examples", "List or copy the example scenarios and scripts"),
     },
     "Work with a real cluster": {

@@ -17,6 +17,7 @@ from failsim.scenario.times import parse_time
 
 POLICIES = tuple(each.value for each in Policy)
 PROFILES = tuple(each.value for each in Profile)
+_EXAMPLE_WIDTH = 78  # 80 columns, less click's indentation
 
 
 def _policy(_context: click.Context, _option: click.Parameter, name: str | None) -> Policy | None:
@@ -69,9 +70,12 @@ history = click.option("--history", metavar="FILE", help="Write all events of th
 
 
 def examples(*calls: tuple[str, str]) -> str:
-    """The end of a command's help: calls that can be typed, and what each is for."""
+    """The examples at the end of a command's help. If a line is too wide, descriptions go below their commands."""
     longest = max(len(call) for call, _ in calls)
-    return "\n".join(("\b", "Examples:", *(f"  {call:{longest}}  {what}".rstrip() for call, what in calls)))
+    lines = [f"  {call:{longest}}  {what}".rstrip() for call, what in calls]
+    if max(map(len, lines)) > _EXAMPLE_WIDTH:
+        lines = [f"  {line}" for call, what in calls for line in (call, what and f"    {what}") if line]
+    return "\n".join(("\b", "Examples:", *lines))
 
 
 def load(name: str, profile: str | None = None) -> Scenario:
