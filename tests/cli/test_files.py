@@ -304,7 +304,8 @@ def test_a_damaged_zip_is_an_error_that_says_so():
 
 
 @pytest.mark.parametrize(
-    ("name", "cause"), [("../a.reg", "points outside"), ("NODE1\\a.reg", "two different"), ("b.reg", "200 times its size")]
+    ("name", "cause"),
+    [("../a.reg", "points outside"), ("NODE1\\a.reg", "two different"), ("b.reg", "200 times its size")],
 )
 def test_a_zip_that_is_unsafe_or_ambiguous_is_refused(call, monkeypatch, name, cause):
     monkeypatch.setattr(collected_folder, "EXPANDS_FREELY", 1000)

@@ -34,6 +34,7 @@ def described(verdict: Verdict) -> list[Described]:
     keys = defaultdict(set)
     for write in verdict.writes:
         keys[write.location, write.value].add(write.key)
+    several_nodes = len({write.node for write in verdict.writes}) > 1
     found = []
     for write in verdict.writes:
         event = verdict.monitor.courses[write.id].event
@@ -41,7 +42,8 @@ def described(verdict: Verdict) -> list[Described]:
         if len(keys[write.location, write.value]) > 1:  # one line sets this name in several keys
             name = f"{event.key.name}\\{name}"
         outcome = f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
-        text = f"{_subject(event, name)}{_ending(verdict, write, restored)}"
+        node = f" on {write.node}" if several_nodes and write.fate is not Fate.UNPROTECTED else ""
+        text = f"{_subject(event, name)}{node}{_ending(verdict, write, restored)}"
         found.append(Described(write, write.location, outcome, write.command if event.rejected else text))
     return found
 
@@ -63,7 +65,7 @@ def _ending(verdict: Verdict, write: WriteVerdict, restored: dict[int, object]) 
             data = _checkpoint_data(verdict, write)
             if data is _UNKNOWN or data == data_of(event):
                 return " does not follow a failover"
-            return f" {_reverts(event, data)} when {verdict.judged(write.id).resource} next starts on {write.node}"
+            return f" {_reverts(event, data, future=True)}"
         case Fate.UNPROTECTED:
             nodes = enumerated(lacking(verdict.monitor, event))
             return f" {'still exists' if deletes else 'is missing'} on {nodes}" if nodes else " is not in a checkpoint"
@@ -78,13 +80,14 @@ def _ending(verdict: Verdict, write: WriteVerdict, restored: dict[int, object]) 
             return ""
 
 
-def _reverts(event: events.Write, data: object) -> str:
-    """What happens to a change when `data` replaces it."""
+def _reverts(event: events.Write, data: object, *, future: bool = False) -> str:
+    """What happens, or will happen, to a change when `data` replaces it."""
+    comes, is_, reverts = ("will come", "will be", "will revert") if future else ("comes", "is", "reverts")
     if event.change is events.Change.DELETE:
-        return f"comes back as {data.show()}" if isinstance(data, Value) else "comes back"
+        return f"{comes} back as {data.show()}" if isinstance(data, Value) else f"{comes} back"
     if data is _UNKNOWN or data == data_of(event):
-        return "is overwritten"
-    return f"reverts to {data.show()}" if isinstance(data, Value) else "is deleted"
+        return f"{is_} overwritten"
+    return f"{reverts} to {data.show()}" if isinstance(data, Value) else f"{is_} deleted"
 
 
 def _restored_data(verdict: Verdict) -> dict[int, object]:

@@ -64,7 +64,7 @@ def reason(verdict: Verdict, write: WriteVerdict) -> Reason:
         return Reason((f"The simulation ends before the cluster saves {_CHANGES}.",))
     first = _not_saved(verdict, course, resource, write.cause)
     if write.fate is Fate.UNKNOWN:
-        unread = f"The contents of the checkpoint are unknown, because {resource} was offline at the start."
+        unread = f"The content of the checkpoint is not known, because {resource} was offline at the start."
         return Reason((first, unread, f"To find out, bring {resource} online and collect the cluster again."))
     return Reason((first, *_restore(verdict, course, resource, write.cause)))
 

@@ -24,7 +24,8 @@ def procedure_summary(verdict: Verdict, conditions: Sequence[OwnerCondition] = (
         said = account.without_writes(verdict).removesuffix(".")
         return _sentence((said[0].lower() + said[1:], *_depends(conditions)))
     total = len(verdict.writes)
-    changes = "1 registry change survives" if total == 1 else f"all {total:,} registry changes survive"
+    every = "both" if total == 2 else f"all {total:,}"
+    changes = "1 registry change survives" if total == 1 else f"{every} registry changes survive"
     return _sentence((f"{changes} a failover{_if_owned(conditions)}", *_not_reached(verdict.not_reached)))
 
 
@@ -71,7 +72,8 @@ def scenario_summary(verdict: Verdict) -> str:
 
     fates = Counter((write.fate, remark(write.label, survives=write.survives)) for write in verdict.writes)
     for at, ((fate, said), number) in enumerate(sorted(fates.items(), key=lambda each: each[0][0].survives)):
-        parts.append(f"{f'{number:,}' if at else counted(number, 'registry change')} {_is(number)} {fate}{said}")
+        outcome = "may be lost" if fate is Fate.UNKNOWN else f"{_is(number)} {fate}"
+        parts.append(f"{f'{number:,}' if at else counted(number, 'registry change')} {outcome}{said}")
     if not fates:
         parts.append("no registry change is made")
     if not expect.stated:
@@ -84,9 +86,10 @@ def scenario_summary(verdict: Verdict) -> str:
 def scenarios_summary(verdicts: Sequence[Verdict]) -> str:
     """The summary of several scenarios."""
     results = Counter(verdict.passed for verdict in verdicts)
-    words = {False: "failed", None: "inconclusive", True: "passed"}
-    counts = ", ".join(f"{results[result]:,} {word}" for result, word in words.items() if results[result])
-    parts = [f"{counted(len(verdicts), 'scenario')}: {counts}"]
+    words = {False: "failed", None: "could not be fully analyzed", True: "passed"}
+    first, *rest = (result for result in words if results[result])
+    parts = [f"{results[first]:,} of {counted(len(verdicts), 'scenario')} {words[first]}"]
+    parts += [f"{results[result]:,} {words[result]}" for result in rest]
     passed = [verdict for verdict in verdicts if verdict.passed]
     if losing := sum(map(_expects_a_loss, passed)):
         parts.append(f"in {losing:,} of them a change is lost, as expected")

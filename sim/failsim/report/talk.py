@@ -29,6 +29,8 @@ def show_talk(talk: Talk, out: Console) -> None:
         say(out, "Ignored as commentary (if a line is a step, rewrite it as a command):", hang=2)
     for line, text in talk.items():
         say(out, f"line {line}: {text}", style="dim", indent=2, hang=2)
+    if talk:
+        out.print()
 
 
 def talk_as_json(talk: Talk) -> dict[str, Any]:
