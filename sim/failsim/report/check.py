@@ -10,7 +10,7 @@ from failsim.history.expect import PROCEDURE, Expect
 from failsim.judge.telling import DEFAULT_TIMING, choice, seconds
 from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.report.explored import conclude, fate_style, is_expected_loss, show_left
-from failsim.report.summary import Tokens
+from failsim.report.summary import Tokens, counted
 from failsim.report.terminal import command, say, signs
 from rich.console import Console
 
@@ -27,7 +27,7 @@ def show_check(
     """The whole result, from its JSON document; `told` runs a schedule again for its story."""
     say(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""
-    say(out, f"{file}{_count(document['schedules'])} checked", style="dim")
+    say(out, f"{file}{counted(document['schedules'], 'timing')} checked", style="dim")
     for line in bounds(document["bounds"]):
         say(out, line, indent=2, hang=2, style="dim")
     tokens = Tokens(out, verbose=verbose)
@@ -82,7 +82,7 @@ def would_finish(within: Document) -> Iterator[str]:
 
 
 def _label(label: str, document: Document, expect: Expect, told: Told, tokens: Tokens, out: Console) -> None:
-    writes, total = document["writes"][label], _count(document["schedules"])
+    writes, total = document["writes"][label], counted(document["schedules"], "timing")
     fates = writes["fates"]
     marks = {fate: ", as expected" * is_expected_loss(expect, label, fate, writes["causes"]) for fate in fates}
     head = f"{label} {heading(writes, complete=document['complete'])}"
