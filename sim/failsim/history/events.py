@@ -474,7 +474,7 @@ class HiveReverted(Event, frozen=True, kw_only=True, tag="hive-reverted"):
 
 
 class EventLog(Event, frozen=True, kw_only=True, tag="event-log"):
-    """An entry in the node's System event log. `stamp` is the time on the node's own clock, in the same unit as `at`."""
+    """An entry in the node's System event log. `stamp` is the time on the node's own clock, in the unit of `at`."""
 
     source: str
     event_id: int
