@@ -147,7 +147,7 @@ def test_a_mistake_is_said_with_its_place_in_the_text(text: str) -> None:
     assert str(mistake(text)).startswith(MISTAKES[text])
 
 
-CUT = "is not valid UTF-16-LE; the file may be truncated"
+CUT = "is not valid UTF-16-LE; the file may be truncated or corrupt"
 
 
 def test_what_is_no_text_is_said() -> None:
