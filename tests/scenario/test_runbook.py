@@ -153,7 +153,7 @@ CUT = "is not valid UTF-16-LE; the file may be truncated or corrupt"
 def test_what_is_no_text_is_said() -> None:
     assert mistake(f"rem Größe\n{PORT}".encode("cp1252")) is None
     cut = mistake(PORT.encode("utf-16")[:-1])
-    assert str(cut) == f"x.txt:1:{len(PORT)}: the byte {PORT.encode()[-1:].hex()} {CUT}"
+    assert str(cut) == f"x.txt:1:{len(PORT)}: byte 0x{PORT.encode()[-1:].hex()} {CUT}"
 
 
 @given(
