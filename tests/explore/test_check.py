@@ -184,7 +184,7 @@ def test_a_check_tells_what_can_become_of_each_write_and_how() -> None:
         assert failsim.replay(shown.replay).writes["edit"].fate == fate
     assert not failsim.replay(checked.counterexample or "").passed
     command = r"reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f"
-    assert edit.fates["lost"].departures[0].startswith(f"step 1 ({command}) at ")
+    assert edit.fates["lost"].departures[0].startswith("step 1 (edit) comes at 10.8 s")
 
 
 def test_what_chance_decides_is_told_in_words() -> None:
@@ -236,7 +236,7 @@ def test_ctrl_c_ends_a_check_and_what_is_done_is_told() -> None:
     found = CASES["three edits of one value in any order"]
     checked = check(found, progress=stop)
     assert (checked.schedules, checked.interrupted, checked.passed) == (7, True, None)
-    assert checked.left[0].endswith("(interrupted)")
+    assert checked.left[0].startswith("the search stopped early (interrupted)")
     with pytest.raises(KeyboardInterrupt):
         failsim.check(found, progress=stop)
 

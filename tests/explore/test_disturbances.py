@@ -28,7 +28,7 @@ def test_somebody_may_move_the_group_at_any_time() -> None:
     found = check(failsim.loads(CLUSTER + EDIT + "may:\n  - do: Move-ClusterGroup G -Node B\n"))
     assert found.complete
     assert {"kept", "stranded"} <= found.writes["port"].fates.keys()
-    assert found.writes["port"].fates["stranded"].departures[0].startswith("Move-ClusterGroup G -Node B at ")
+    assert found.writes["port"].fates["stranded"].departures[0].startswith("'Move-ClusterGroup G -Node B' happens at ")
     assert found.bounds["may"][0]["do"] == "Move-ClusterGroup G -Node B"
 
 

@@ -101,7 +101,7 @@ def test_it_goes_on_where_it_was_stopped_and_no_plain_sweep_goes_on_there(tmp_pa
     whole = failsim.sweep(of, seeds=SEEDS, guided=True)
     failsim.sweep(of, seeds=SEEDS // 2, guided=True, out=tmp_path)
     assert failsim.sweep(of, seeds=SEEDS, guided=True, out=tmp_path) == whole
-    with pytest.raises(RecordError, match=f"{NAME}: is of guided draws"):
+    with pytest.raises(RecordError, match=f"{NAME}: this sweep was created with --guided"):
         failsim.sweep(of, seeds=SEEDS, out=tmp_path)
 
 

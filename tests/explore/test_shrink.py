@@ -200,7 +200,7 @@ def test_files_beside_the_scenario_are_still_found() -> None:
 
 
 def test_where_there_is_nothing_to_shrink_that_is_said() -> None:
-    with pytest.raises(ShrinkError, match="nothing is lost"):
+    with pytest.raises(ShrinkError, match="nothing to shrink"):
         failsim.shrink(failsim.run(scenario("online-edit")).replay)
     with pytest.raises(ShrinkError, match="unknown write 'x'; labels in this run: 'edit'"):
         failsim.shrink(failsim.run(scenario("online-edit")).replay, write="x")

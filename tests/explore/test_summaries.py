@@ -71,7 +71,10 @@ def test_markdown_calls_an_expected_loss_a_loss() -> None:
 
 
 def test_a_region_is_described_by_the_conditions_that_matter() -> None:
-    document = failsim.loss_map(scenario("race-with-failover"), "edit", "step/2").to_json()
+    drawing = failsim.loss_map(scenario("race-with-failover"), "edit", "step/2")
+    assert not drawing.overlapping
+    assert failsim.loss_map(scenario("race-with-failover"), "edit").overlapping
+    document = drawing.to_json()
     assert {each["fates"]["edit"]: words(each, document) for each in document["regions"]} == {
         "lost": "step 2 (crash NODE1) comes within 0.3 s after step 1 (edit)",
         "kept": "step 2 (crash NODE1) comes at least 0.3 s after step 1 (edit)",

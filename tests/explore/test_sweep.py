@@ -113,7 +113,7 @@ def test_a_run_that_breaks_failsim_itself_fails_the_sweep(monkeypatch: pytest.Mo
     monkeypatch.setattr("failsim.driver.run.settle", broken)
     found = failsim.sweep(scenario("offline-edit"), seeds=3)
     assert found.failures == (
-        "failsim broke a rule of its own, please report it: the history does not explain NODE1 "
+        "internal error in failsim, please report it: the history does not explain NODE1 "
         "(in 3 of 3 runs, first with seed 0)",
     )
 
@@ -241,7 +241,7 @@ def test_ctrl_c_says_what_is_complete_and_how_to_go_on(tmp_path: Path) -> None:
             os.killpg(sweep.pid, signal.SIGKILL)
     assert (sweep.returncode, out) == (130, b"")
     (line,) = err.decode().splitlines()
-    assert line.startswith(f"{WINDOW}: interrupted: ")
+    assert line.startswith(f"{WINDOW}: interrupted after ")
     assert line.endswith(f" of 100,000,000 runs; saved in {tmp_path}; run the same command to resume")
 
 
@@ -276,7 +276,7 @@ def test_the_text_names_the_way_back(capsys: pytest.CaptureFixture[str]) -> None
     [
         (["--seeds", "0"], "failsim: Invalid value for '--seeds': 0 is not in the range x>=1"),
         (["--seeds", "5", "--dask", "x", "--jobs", "1"], "failsim: --dask and --jobs cannot be used together"),
-        (["--seeds", "5", "--out", str(WINDOW)], f"{WINDOW}: cannot be used"),
+        (["--seeds", "5", "--out", str(WINDOW)], f"{WINDOW}: cannot use this folder"),
     ],
 )
 def test_a_wrong_call_is_one_line(capsys: pytest.CaptureFixture[str], arguments: list[str], said: str) -> None:

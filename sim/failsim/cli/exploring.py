@@ -123,7 +123,8 @@ def sweep(
     if as_json:
         print_json([document])
     else:
-        show_sweep(result, console(), verbose=verbose)
+        tokens = [share.replay for share in result.failing.values()]
+        show_sweep(document, tokens, found.expect, console(), verbose=verbose)
     return status_of(result.passed)
 
 
@@ -305,7 +306,8 @@ def _show(scenario: Scenario, result: Check | None, drawing: LossMap | None, *, 
     out, expect = console(), scenario.expect
     mapped = None if drawing is None else drawing.to_json()
     if drawing is not None and drawing.parts:
-        show_map(drawing, out)
+        cells = drawing.cells(max(20, min(60, out.width - 4)), 24)
+        show_map(drawing.to_json(), cells, expect, out, overlapping=drawing.overlapping)
     if result is not None:
         document = result.to_json()
         if mapped is not None:

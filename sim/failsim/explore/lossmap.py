@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from difflib import get_close_matches
-from itertools import pairwise
+from itertools import combinations, pairwise
 from typing import Any
 
 from failsim.checkpoint.policy import Policy
@@ -136,6 +136,16 @@ class LossMap(Struct, frozen=True, kw_only=True):
     def passed(self) -> bool | None:
         """True if every schedule meets the expectations, False if one does not, None if inconclusive."""
         return decide(failures=self.failures, unresolved=self.unresolved, incomplete=not self.complete)
+
+    @property
+    def overlapping(self) -> bool:
+        """Whether regions with different fates share more than a border."""
+        sides = 3 if len(self.windows) == 2 else 1
+        shared = (a.piece.within(b.piece) for a, b in combinations(self.parts, 2) if a.fates != b.fates)
+        return any(
+            all(low < high for low, high in (each.first, each.second, each.apart)[:sides]) and each.size > 1
+            for each in shared
+        )
 
     def fates(self, first: int, second: int = 0) -> set[Fates]:
         """The fates at this point, in microseconds. There are several if another timing decides the outcome."""

@@ -249,10 +249,15 @@ def _swept(work: Work, seeds: int, batches: list[Batch]) -> Sweep:
     counts: dict[Outcome, int] = {}
     firsts: dict[Outcome, int] = {}
     for batch in batches:
-        for seed, outcome in msgspec.structs.replace(batch, outcomes=tuple(map(_comparable, batch.outcomes))):
+        for seed, outcome in batch:
             if seed < seeds:
                 counts[outcome] = counts.get(outcome, 0) + 1
                 firsts[outcome] = min(firsts.get(outcome, seed), seed)
+    for stored in [each for each in counts if _comparable(each) != each]:
+        current = work.outcome(firsts[stored])
+        if current != stored and _comparable(current) == _comparable(stored):  # only the wording differs
+            counts[current] = counts.get(current, 0) + counts.pop(stored)
+            firsts[current] = min(firsts.get(current, seeds), firsts.pop(stored))
     assert sum(counts.values()) == seeds, f"{sum(counts.values())} of {seeds} seeds were counted"
     counted = _Counted(work, dict(sorted(counts.items(), key=lambda each: firsts[each[0]])), firsts)
     labels = dict.fromkeys(label for outcome in counted.counts for label, _, _ in outcome.writes)
@@ -322,7 +327,7 @@ class _Counted:
     def _token(self, outcome: Outcome) -> str:
         seed = self.firsts[outcome]
         if seed not in self._tokens:
-            if _comparable(self.work.outcome(seed)) != outcome:
+            if self.work.outcome(seed) != outcome:
                 hint = "use the same failsim version for all workers and for the --out folder"
                 raise SweepError(f"seed {seed} gave a different result when it was run again; {hint}")
             self._tokens[seed] = self.work.token(seed)

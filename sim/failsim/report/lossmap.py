@@ -5,10 +5,9 @@ Each cell shows what becomes of a label's writes anywhere in it: the fate's lett
 
 from __future__ import annotations
 
-from itertools import combinations
+from collections.abc import Sequence
 from typing import Any
 
-from failsim.explore.lossmap import LossMap
 from failsim.history.expect import Expect
 from failsim.history.verdict import Fate
 from failsim.judge.telling import seconds
@@ -19,6 +18,8 @@ from rich.console import Console
 from rich.text import Text
 
 Document = dict[str, Any]
+Cells = Sequence[Sequence[set[tuple[tuple[str, str], ...]]]]
+"""The fates that occur in each cell, by row and column."""
 
 LETTERS = {
     Fate.KEPT: ".",
@@ -37,9 +38,8 @@ MANY = 12
 """More regions than this are for machines: `--json` has them."""
 
 
-def show_map(drawing: LossMap, out: Console) -> None:
+def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, overlapping: bool) -> None:
     """The picture of each label, the regions, and what fails or is incomplete."""
-    document, cells = drawing.to_json(), drawing.cells(max(20, min(60, out.width - 4)), 24)
     say(out, document["scenario"], style="bold")
     for direction, (name, (low, high)) in zip(DIRECTIONS, document["windows"].items(), strict=False):
         say(out, f"{direction}: {document['axes'][name]['name']}, {seconds(low)} to {seconds(high)}", style="dim")
@@ -53,10 +53,9 @@ def show_map(drawing: LossMap, out: Console) -> None:
         legend = [f"{LETTERS[fate]} {fate}" for fate in Fate if fate in seen]
         say(out, ", ".join([*legend, "+ mixed"]), indent=2, style="dim")
     out.print()
-    _regions(document, drawing.scenario.expect, out)
-    pairs = combinations(drawing.parts, 2) if len(drawing.parts) <= MANY else ()
-    if any(one.fates != other.fates and one.piece.within(other.piece).size for one, other in pairs):
-        say(out, "Where these conditions overlap, a timing that is not on the map decides the outcome.", style="dim")
+    _regions(document, expect, out)
+    if overlapping:
+        say(out, "Some regions overlap. There, the outcome also depends on a timing that is not mapped.", style="dim")
     for failure in document["failures"]:
         say(out, f"{signs(out)['bad']} {failure}", style="bold red", hang=2)
     show_left(document, out)

@@ -54,7 +54,7 @@ def window(name: str) -> str:
 
 def words(region: Region, loss_map: Mapping[str, Any] | None = None) -> str:
     """Its bounds as conditions. With the map's document, steps are named and bounds that add nothing are left out."""
-    axes = [
+    axes: list[Mapping[str, Any]] = [
         loss_map["axes"][name] if loss_map else {"name": window(name), "instant": False} for name in region["bounds"]
     ]
     bounds = [list(each) for each in region["bounds"].values()]

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
-from failsim.explore.sweep import Sweep
+from failsim.history.expect import Expect
 from failsim.report.explored import conclude, fate_style, is_expected_loss, show_left
 from failsim.report.summary import Tokens, counted
 from failsim.report.terminal import say, signs
@@ -13,14 +14,16 @@ from rich.console import Console
 Document = dict[str, Any]
 
 
-def show_sweep(result: Sweep, out: Console, *, verbose: bool = False) -> None:
-    """The whole result."""
-    document, expect, runs = result.to_json(), result.scenario.expect, counted(result.seeds, "run")
+def show_sweep(
+    document: Document, replays: Sequence[str], expect: Expect, out: Console, *, verbose: bool = False
+) -> None:
+    """The whole result, from its JSON document. `replays`: the token of the first run with each failure."""
+    runs = counted(document["seeds"], "run")
     say(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""
     drawn = (
         "guided toward rare outcomes, so the percentages are not probabilities"
-        if result.guided
+        if document["guided"]
         else "with random timing; 95% confidence intervals in brackets"
     )
     say(out, f"{file}{runs} {drawn}", style="dim")
@@ -38,13 +41,14 @@ def show_sweep(result: Sweep, out: Console, *, verbose: bool = False) -> None:
             _share(kind, share, out, style="yellow")
     out.print()
     tokens = Tokens(out, verbose=verbose)
-    for failure, share in zip(result.failures, result.failing.values(), strict=True):
+    for failure, token in zip(document["failures"], replays, strict=True):
         say(out, f"{signs(out)['bad']} {failure}", style="bold red", hang=2)
-        tokens.show(share.replay, indent=2)
+        tokens.show(token, indent=2)
     show_left(document, out)
-    if result.passed and expect.stated:
+    if document["passed"] and expect.stated:
         say(out, "A sweep tests a sample of timings. Use 'failsim check' to test all of them.", style="dim")
-    conclude(document, {label: swept.fates for label, swept in result.writes.items()}, expect, f"in {runs}", out)
+    fates = {label: swept["fates"] for label, swept in document["writes"].items()}
+    conclude(document, fates, expect, f"in {runs}", out)
 
 
 def _share(what: str, share: Document, out: Console, *, style: str) -> None:
