@@ -13,7 +13,7 @@ import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli.ending import fail, note, status_of
-from failsim.cli.output import write
+from failsim.cli.output import as_checked, write
 from failsim.cli.procedure_input import read_procedure
 from failsim.explore.check import Check
 from failsim.explore.corrected import Correction, correction, shell_of
@@ -78,8 +78,7 @@ def fix(
     if explored is not None and not said:
         checked = explored(made)
         told = [f"{file}: --check: {line}" for line in checked.failures or checked.left]
-        shown = api.replay(checked.counterexample, checked.scenario) if checked.counterexample else verdict
-        passed, summary = checked.passed, check_summary(checked, {}, shown, conditions)
+        passed, summary = checked.passed, check_summary(as_checked(checked), {}, conditions)
         said = "" if passed else "NOT VERIFIED: --check did not pass, so a change may still be lost"
     if said:
         made = f"{_SIGNS[shell_of(rehearse(made))]} {said}\n{made}"

@@ -11,11 +11,14 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 import click
+from failsim import api
 from failsim.cli.ending import fail, note
+from failsim.explore.check import Check
 from failsim.history.lines import to_lines
 from failsim.judge.verdict import Verdict
 from failsim.protection import check_output
 from failsim.report import folder, question
+from failsim.report.checked import Checked, Failing
 from failsim.report.scenario_result import show
 from failsim.report.terminal import console
 
@@ -31,6 +34,30 @@ def print_json(documents: Sequence[Mapping[str, Any]]) -> None:
 def print_verdict(verdict: Verdict, *, verbose: bool = False) -> None:
     """All that is to be said of one run."""
     show(verdict, console(), verbose=verbose)
+
+
+def as_checked(check: Check) -> Checked:
+    """The data that reports need of a check, with the shortest run to each failure."""
+    tokens = dict.fromkeys(shown.replay for shown in check.failing.values() if shown.replay)
+    runs = {token: api.replay(token, check.scenario) for token in tokens}
+    return Checked(
+        passed=check.passed,
+        schedules=check.schedules,
+        complete=check.complete,
+        interrupted=check.interrupted,
+        failing=tuple(
+            Failing(line, shown.schedules, shown.replay, shown.departures, runs.get(shown.replay))
+            for line, shown in check.failing.items()
+        ),
+        writing=tuple(check.writes),
+        skipping=tuple(label for label, writes in check.writes.items() if writes.without),
+        uniform=all(writes.always for writes in check.writes.values()),
+        bounds=check.bounds,
+        unfinished=check.unfinished,
+        unresolved=check.unresolved,
+        not_reached=check.not_reached,
+        assumptions=check.assumptions,
+    )
 
 
 def ask(verdict: Verdict) -> bool:

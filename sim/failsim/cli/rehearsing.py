@@ -20,7 +20,7 @@ from failsim.cli.exploring import interrupted, search_all
 from failsim.cli.fixing import fix, fix_options
 from failsim.cli.importing import load_cluster
 from failsim.cli.options import runs_of
-from failsim.cli.output import print_json, write
+from failsim.cli.output import as_checked, print_json, write
 from failsim.cli.procedure_input import read_procedure
 from failsim.explore.check import Check
 from failsim.explore.corrected import Correction, Rehearse, correction
@@ -36,7 +36,7 @@ from failsim.report.runbook import Context, show_checked, show_runbook
 from failsim.report.talk import Talk, talk_as_json, talk_as_lines, without
 from failsim.report.terminal import console
 from failsim.scenario.document import ScenarioError
-from failsim.scenario.model import Scenario
+from failsim.scenario.model import Fault, Scenario, Script
 from failsim.scenario.scripted import is_script, taken_for_talk
 from failsim.scenario.supplied import InputError
 from failsim.scenario.typed import text_of
@@ -241,9 +241,12 @@ def runbook(
         with runs_of(under):
             fixed = (correction if every or page is not None else _quick_correction)(given, single_run, policy)
         recommended = SEARCH_FURTHER if fixed is None else recommendation(fixed)
+    last = found.steps[-1].act
     context = Context(
         file=file,
-        scenario=found,
+        talk=taken_for_talk(found),
+        script_node=_script_node(found),
+        crashed_node=last.node if isinstance(last, Fault) else None,
         conditions=conditions,
         recommended=recommended,
         pace=_in_words(pace or PACE) if pace is not None or not is_script(file) else "",
@@ -287,6 +290,14 @@ def _refuse_conflicts(given: Mapping[str, Any]) -> None:
             raise click.UsageError(why)
 
 
+def _script_node(scenario: Scenario) -> str | None:
+    """The node on which a script runs; None for a ticket or a list of commands."""
+    first = scenario.steps[0]
+    if isinstance(first.act, Script) and first.act.shell != "prose" and not first.place.line:
+        return first.act.node
+    return None
+
+
 def _in_words(pace: str) -> str:
     """`5s-10min` as `5 s to 10 min`."""
     return re.sub(r"(?<=\d)(?=[a-z])", " ", pace).replace("-", " to ")
@@ -307,7 +318,7 @@ def _write_page(
         text,
         fixed.text if fixed is not None and fixed.summary and fixed.verdict.passed else None,
         _rests_on(cluster, context.pace, result, meanwhile),
-        without(taken_for_talk(context.scenario), verdict.unresolved),
+        without(context.talk, verdict.unresolved),
         proved=True if result is None else combined(*(each.passed for each in (result, *meanwhile.values()))),
         conditions=context.conditions,
         recommended=context.recommended,
@@ -317,7 +328,7 @@ def _write_page(
 
 def _print_run(verdict: Verdict, context: Context, form: str | None, *, as_json: bool) -> int:
     """Print the result of one run, and return the exit code."""
-    talk, conditions = without(taken_for_talk(context.scenario), verdict.unresolved), context.conditions
+    talk, conditions = without(context.talk, verdict.unresolved), context.conditions
     if form is not None:
         _print_findings(list(findings(verdict)), notes(verdict.assumptions, conditions), context.file, talk, form)
     elif as_json:
@@ -416,7 +427,7 @@ def _print_check(
 ) -> int:
     """Print the result of all schedules, also with disturbances, and return the exit code."""
     name, conditions, results = context.file, context.conditions, [result, *meanwhile.values()]
-    talk = without(taken_for_talk(result.scenario), result.unresolved)
+    talk = without(context.talk, result.unresolved)
     others = {what: other.to_json() for what, other in meanwhile.items()}
     document = {**result.to_json(), "file": name, **talk_as_json(talk), **_conditions_as_json(conditions)}
     document |= {"disturbed": others} if others else {}
@@ -430,7 +441,8 @@ def _print_check(
     elif as_json:
         print_json([document])
     else:
-        show_checked(result, meanwhile, default_run(), api.replay, replace(context, talk=talk), console())
+        disturbed = {what: as_checked(other) for what, other in meanwhile.items()}
+        show_checked(as_checked(result), disturbed, default_run(), replace(context, talk=talk), console())
     if results[-1].interrupted:
         return interrupted(name, results[-1])
     return exit_code(*(each.passed for each in results))

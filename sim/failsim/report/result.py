@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from failsim.explore.check import Check
 from failsim.history.account import Entry
 from failsim.history.verdict import Fate
 from failsim.judge.conditions import OwnerCondition
@@ -13,6 +12,7 @@ from failsim.judge.expectations import Subject
 from failsim.judge.result import combined
 from failsim.judge.verdict import Verdict
 from failsim.report import account
+from failsim.report.checked import Checked
 from failsim.report.summary import counted
 
 
@@ -29,10 +29,8 @@ def procedure_summary(verdict: Verdict, conditions: Sequence[OwnerCondition] = (
     return _sentence((f"{changes} a failover{_if_owned(conditions)}", *_not_reached(verdict.not_reached)))
 
 
-def check_summary(
-    result: Check, disturbed: Mapping[str, Check], shown: Verdict, conditions: Sequence[OwnerCondition] = ()
-) -> str:
-    """The summary of `--check`. `shown` is the simplest failing run, or the default run if none fails."""
+def check_summary(result: Checked, disturbed: Mapping[str, Checked], conditions: Sequence[OwnerCondition] = ()) -> str:
+    """The summary of `--check`. The counts of a failure are those of the shortest failing run."""
     checks = (result, *disturbed.values())
     passed = combined(*(each.passed for each in checks))
     total = sum(each.schedules for each in checks)
@@ -40,15 +38,15 @@ def check_summary(
     if any(each.unfinished for each in checks):
         open_.append(f"the check {'was interrupted' if checks[-1].interrupted else 'is incomplete'}")
     if passed:
-        subject = "all registry changes survive" if any(each.writes for each in checks) else "no registry key changes"
+        subject = "all registry changes survive" if any(each.writing for each in checks) else "no registry key changes"
         every = f"every possible timing{' and disturbance' * bool(disturbed)} ({total:,} checked)"
         parts = [f"{subject} in {every}{_if_owned(conditions)}", *_not_reached(result.not_reached)]
     elif passed is None:
         parts = [*open_, f"no failure was found in {counted(total, 'timing')}"]
     elif result.passed is False:
-        always = result.complete and all(each.schedules == result.schedules for each in result.failing.values())
+        always = result.complete and all(each.schedules == result.schedules for each in result.failing)
         when = "in every possible timing" if always else "in at least one timing"
-        failures = " and ".join(_failures(shown)) or "the procedure fails"
+        failures = " and ".join(_failures(result.shortest)) if result.shortest else "the procedure fails"
         parts = [f"{failures} {when} ({result.schedules:,} checked)", *open_]
     else:
         failing = sum(each.passed is False for each in disturbed.values())

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from failsim.explore.check import Check
 from failsim.history import events
 from failsim.history.account import Entry
 from failsim.judge.advice import Advice
@@ -15,12 +14,12 @@ from failsim.judge.telling import enumerated
 from failsim.judge.verdict import Verdict
 from failsim.report import account, terminal
 from failsim.report.check import bounds
+from failsim.report.checked import Checked
 from failsim.report.listing import Listing, Row, failing_rows, surviving_rows, warning_rows
 from failsim.report.result import check_summary, procedure_summary
 from failsim.report.summary import Tokens, counted, last_line
 from failsim.report.talk import Talk, show_talk
 from failsim.report.terminal import say
-from failsim.scenario.model import Fault, Scenario, Script
 from rich.console import Console
 
 ADVISED = 3
@@ -33,14 +32,16 @@ class Context:
 
     `conditions`: the owners on which a pass depends. `recommended`: the fix, which replaces each write's advice.
     `pace`: the time between lines, in words; empty for a script that runs without pauses.
+    `script_node`: where a script runs; None for a ticket. `crashed_node`: the node that loses power afterward.
     """
 
     file: str
-    scenario: Scenario
     talk: Talk = field(default_factory=dict)
     conditions: Sequence[OwnerCondition] = ()
     recommended: str = ""
     pace: str = ""
+    script_node: str | None = None
+    crashed_node: str | None = None
     timeline: bool = False
     verbose: bool = False
 
@@ -70,35 +71,19 @@ def show_runbook(verdict: Verdict, context: Context, out: Console) -> None:
 
 
 def show_checked(
-    result: Check,
-    disturbed: Mapping[str, Check],
-    verdict: Verdict,
-    replay: Callable[[str, Scenario], Verdict],
-    context: Context,
-    out: Console,
+    result: Checked, disturbed: Mapping[str, Checked], verdict: Verdict, context: Context, out: Console
 ) -> None:
-    """Print the result of `--check`. `verdict` is the default run, and `replay` repeats the run of a token."""
+    """Print the result of `--check`. `verdict` is the run with the default timing."""
     listing, tokens = Listing(context.file, out, verbose=context.verbose), Tokens(out, verbose=context.verbose)
     checks = (result, *disturbed.values())
-    passed, runs = combined(*(each.passed for each in checks)), _failing_runs(result, replay)
-    shown = next(iter(runs.values()), verdict)
+    passed, shown = combined(*(each.passed for each in checks)), result.shortest or verdict
     _timeline(shown, context, out)
-    if passed and all(each.always for each in result.writes.values()):
+    if passed and result.uniform:
         listing.changes(surviving_rows(verdict))
-    rows = list(_rows(result, runs))
+    rows = list(_rows(result))
     listing.changes(rows)
     _shortest(result, out)
-    seen = {(row.location, row.kind): "without a disturbance" for row in rows}
-    for what, other in disturbed.items():
-        rows = list(_rows(other, _failing_runs(other, replay)))
-        new = [row for row in rows if (row.location, row.kind) not in seen]
-        _disturbance(what, other, [] if new else [seen[row.location, row.kind] for row in rows], out)
-        if new:
-            listing.changes(new)
-            _shortest(other, out)
-        seen = {(row.location, row.kind): f"if {what}" for row in new} | seen
-    if disturbed and not new:
-        out.print()
+    _disturbances(disturbed, rows, listing, out)
     unresolved = {(entry.location, entry.text): entry for each in checks[:0:-1] for entry in each.unresolved}
     known = {(entry.location, entry.text) for entry in result.unresolved}
     _account(listing, shown, result.unresolved, result.not_reached)
@@ -109,38 +94,46 @@ def show_checked(
     for line in bounds(result.bounds if context.verbose else {"windows": {}, "may": result.bounds["may"]}):
         say(out, f"Checked: {line}", style="dim", hang=2)
     for each in checks:
-        tokens.show(each.counterexample or "")
+        tokens.show(each.failing[0].token if each.failing else "")
     out.print()
-    last_line(out, passed, check_summary(result, disturbed, shown, context.conditions))
+    last_line(out, passed, check_summary(result, disturbed, context.conditions))
 
 
-def _failing_runs(result: Check, replay: Callable[[str, Scenario], Verdict]) -> dict[str, Verdict]:
-    """The shortest run to each failure, by its token."""
-    tokens = dict.fromkeys(shown.replay for shown in result.failing.values() if shown.replay)
-    return {token: replay(token, result.scenario) for token in tokens}
+def _disturbances(disturbed: Mapping[str, Checked], listed: Iterable[Row], listing: Listing, out: Console) -> None:
+    """The result under each disturbance, with the findings that are not `listed` yet."""
+    seen = {(row.location, row.kind): "without a disturbance" for row in listed}
+    for number, (what, result) in enumerate(disturbed.items(), 1):
+        rows = list(_rows(result))
+        new = [row for row in rows if (row.location, row.kind) not in seen]
+        _disturbance(what, result, [] if new else [seen[row.location, row.kind] for row in rows], out)
+        if new:
+            listing.changes(new)
+            _shortest(result, out)
+        elif number == len(disturbed):
+            out.print()
+        seen = {(row.location, row.kind): f"if {what}" for row in new} | seen
 
 
-def _rows(result: Check, runs: Mapping[str, Verdict]) -> Iterator[Row]:
+def _rows(result: Checked) -> Iterator[Row]:
     """The findings of a check. Those that depend on the timing say how often they occur."""
-    rows = {token: list(failing_rows(run)) for token, run in runs.items()}
-    labels = {token: {str(each): each.name for each in run.failed} for token, run in runs.items()}
-    for line, shown in result.failing.items():
-        label = labels.get(shown.replay, {}).get(line)
-        found = [row for row in rows.get(shown.replay, ()) if row.label == label]
-        often = f" (in {shown.schedules:,} of {result.schedules:,} timings)" * (shown.schedules < result.schedules)
+    runs = dict.fromkeys(each.run for each in result.failing if each.run is not None)
+    rows = {run: list(failing_rows(run)) for run in runs}
+    labels = {run: {str(each): each.name for each in run.failed} for run in runs}
+    for line, schedules, _, _, run in result.failing:
+        found = [] if run is None else [row for row in rows[run] if row.label == labels[run].get(line)]
+        often = f" (in {schedules:,} of {result.schedules:,} timings)" * (schedules < result.schedules)
         for row in found or [Row(None, "failed", line, "bold red")]:
             yield row._replace(text=row.text + often)
 
 
-def _shortest(result: Check, out: Console) -> None:
+def _shortest(result: Checked, out: Console) -> None:
     """How to get the first failure, if the default timing does not show it."""
-    first = next(iter(result.failing.values()), None)
-    if first is not None and first.departures:
-        say(out, f"Example of a failing timing: {'; '.join(first.departures)}.", hang=2)
+    if result.failing and result.failing[0].departures:
+        say(out, f"Example of a failing timing: {'; '.join(result.failing[0].departures)}.", hang=2)
         out.print()
 
 
-def _disturbance(what: str, result: Check, same: Iterable[str], out: Console) -> None:
+def _disturbance(what: str, result: Checked, same: Iterable[str], out: Console) -> None:
     """The result under one disturbance. `same`: the cases above that already list all of its findings."""
     like = " and ".join(dict.fromkeys(same))
     outcome, style = {
@@ -149,11 +142,11 @@ def _disturbance(what: str, result: Check, same: Iterable[str], out: Console) ->
         None: ("inconclusive", "yellow"),
     }[result.passed]
     say(out, f"If {what}: {outcome} ({counted(result.schedules, 'timing')} checked).", style=style, hang=2)
-    if skipped := [label for label, writes in result.writes.items() if writes.without]:
-        say(out, f"In some timings, no change is made by {enumerated(skipped)}.", indent=2, hang=2)
+    if result.skipping:
+        say(out, f"In some timings, no change is made by {enumerated(result.skipping)}.", indent=2, hang=2)
 
 
-def _unfinished(result: Check, disturbed: Mapping[str, Check], out: Console) -> None:
+def _unfinished(result: Checked, disturbed: Mapping[str, Checked], out: Console) -> None:
     """What the search did not explore, and how to let it finish."""
     named = {"": result} | {f" (if {what})": other for what, other in disturbed.items()}
     for where, each in named.items():
@@ -198,10 +191,9 @@ def _assumptions(verdict: Verdict, assumed: Iterable[Entry], context: Context, o
 
 def _setting(verdict: Verdict, context: Context) -> Iterator[str]:
     """Where the procedure runs, who owns its roles, and which failover is simulated."""
-    begin, steps = verdict.begin, context.scenario.steps
-    script = steps[0].act
-    if isinstance(script, Script) and script.shell != "prose" and not steps[0].place.line:
-        nodes, where = [script.node], "the script runs on"
+    begin = verdict.begin
+    if context.script_node is not None:
+        nodes, where = [context.script_node], "the script runs on"
     else:
         nodes, where = list(dict.fromkeys(write.node for write in verdict.writes)), "the changes are made on"
     written = (event for event in verdict.history if isinstance(event, events.Write))
@@ -215,8 +207,8 @@ def _setting(verdict: Verdict, context: Context) -> Iterator[str]:
     )
     if nodes:
         yield f"Assumed: {where} {enumerated(nodes)}{owners}."
-    last = steps[-1].act
     parts = [f"{context.pace} between lines"] if context.pace else []
-    parts += [f"a failover after the last line ({last.node} loses power)"] if isinstance(last, Fault) else []
+    if context.crashed_node is not None:
+        parts.append(f"a failover after the last line ({context.crashed_node} loses power)")
     if parts:
         yield f"Simulated: {', and '.join(parts)}."

@@ -1,0 +1,47 @@
+"""The result of `runbook --check` as plain data, because reports do not import the explorer."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from failsim.history.account import Entry
+from failsim.judge.verdict import Verdict
+
+
+class Failing(NamedTuple):
+    """A failure, the number of schedules that have it, and the shortest of them. `run` is None without a token."""
+
+    line: str
+    schedules: int
+    token: str
+    departures: tuple[str, ...]
+    run: Verdict | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class Checked:
+    """One search of all schedules. Most fields are those of `failsim.explore.check.Check`.
+
+    `writing`: the labels that write in any schedule. `skipping`: those of them that do not write in every schedule.
+    `uniform`: the writes have the same fates in every schedule.
+    """
+
+    passed: bool | None
+    schedules: int
+    complete: bool
+    interrupted: bool
+    failing: tuple[Failing, ...]
+    writing: tuple[str, ...]
+    skipping: tuple[str, ...]
+    uniform: bool
+    bounds: dict[str, Any]
+    unfinished: tuple[str, ...]
+    unresolved: tuple[Entry, ...]
+    not_reached: tuple[Entry, ...]
+    assumptions: tuple[Entry, ...]
+
+    @property
+    def shortest(self) -> Verdict | None:
+        """The shortest failing run, if there is one."""
+        return next((each.run for each in self.failing if each.run is not None), None)
