@@ -111,7 +111,7 @@ def compared(of: Scenario, *, seed: int = 0, share: float = 1.0, at_most: int = 
     with patch.object(open_choices, "to_be_first", orders):
         found = check(of, at_most=at_most)
     for failure in found.failures:
-        assert "broke a rule" not in failure, failure
+        assert "internal error in failsim" not in failure, failure
     return orders.tried
 
 

@@ -183,7 +183,6 @@ def test_a_check_tells_what_can_become_of_each_write_and_how() -> None:
     for fate, shown in edit.fates.items():
         assert failsim.replay(shown.replay).writes["edit"].fate == fate
     assert not failsim.replay(checked.counterexample or "").passed
-    command = r"reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f"
     assert edit.fates["lost"].departures[0].startswith("step 1 (edit) comes at 10.8 s")
 
 

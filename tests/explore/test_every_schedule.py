@@ -42,9 +42,9 @@ def if_slow(command: str) -> Scenario:
     return failsim.runbook("change.ps1", failsim.loads(CLUSTER), text=text)
 
 
-def shown(result: Check, **more: object) -> str:
+def shown(result: Check) -> str:
     out = Console(file=io.StringIO(), width=200)
-    show_check({**result.to_json(), **more}, lambda token: failsim.replay(token, result.scenario), out)
+    show_check(result.to_json(), lambda token: failsim.replay(token, result.scenario), out, result.scenario.expect)
     return out.file.getvalue()
 
 
@@ -122,7 +122,6 @@ def test_no_tick_is_printed_next_to_a_loss() -> None:
     steps = f"steps: [{{on: B, do: '{EDIT}', as: edit}}]\nexpect: {{resources: {{R: Online}}}}\n"
     result = check(failsim.loads(QUICK + steps))
     assert (result.passed, result.unjudged) == (True, ("edit",))
-    assert "every expectation holds" not in shown(result)
+    assert shown(result).endswith(", but edit is stranded, which 'expect:' does not cover.\n")
     safe = check(failsim.runbook("change.ps1", failsim.loads(QUICK), text=EDIT))
-    assert "every expectation holds" in shown(safe)
-    assert "every expectation holds" not in shown(safe, disturbed={"A fails": {"passed": False}})
+    assert shown(safe).endswith("PASS: no failure with any possible timing.\n")

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from failsim.history.account import Location
-from failsim.history.expect import PROCEDURE, Expect
+from failsim.history.expect import Expect
 from failsim.judge.telling import DEFAULT_TIMING, choice, seconds
 from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.report.explored import conclude, fate_style, is_expected_loss, show_left
@@ -21,9 +21,7 @@ Told = Callable[[str], Verdict]
 EVERY_TIMING = "with any possible timing"
 
 
-def show_check(
-    document: Document, told: Told, out: Console, expect: Expect = PROCEDURE, *, verbose: bool = False
-) -> None:
+def show_check(document: Document, told: Told, out: Console, expect: Expect, *, verbose: bool = False) -> None:
     """The whole result, from its JSON document; `told` runs a schedule again for its story."""
     say(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""

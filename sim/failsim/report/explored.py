@@ -60,11 +60,14 @@ def conclude(
     }
     wanted = [text for label, text in said.items() if label in expect.writes]
     others = [text for label, text in said.items() if label not in expect.writes]
-    if others and expect.changes is None:
+    unjudged = "; ".join(others) if expect.changes is None else ""
+    if unjudged:
         advice = "To make that a failure, add 'changes: survive' under 'expect:'."
-        say(out, f"Warning: {'; '.join(others)}. {advice}", style="yellow", hang=2)
+        say(out, f"Warning: {unjudged}. {advice}", style="yellow", hang=2)
     if not expect.stated:
         last_line(out, True, "the scenario has no 'expect:' section, so no outcome counts as a failure.")
+    elif unjudged:
+        last_line(out, True, f"no failure {scope}, but {unjudged}, which 'expect:' does not cover.")
     elif wanted:
         last_line(out, True, f"{'; '.join(wanted)}, as expected. No failure {scope}.")
     else:
