@@ -36,7 +36,8 @@ def page(tmp_path: Path) -> str:
 
 def test_it_says_what_differs_what_to_type_and_what_is_held(page: str, opened: Opened) -> None:
     there = opened(page)
-    assert there.locator("h1").inner_text().startswith("FAIL: 1 finding to fix before the next failover")
+    headline = "INCONCLUSIVE: 2 findings to review; the collected data is incomplete or conflicting."
+    assert there.locator("h1").inner_text() == headline
     assert there.locator(".headline p").inner_text() == "Registry checkpoint audit of <i>CL</i>"
     assert there.locator("pre").first.inner_text().startswith(f'reg add "\\\\NODE1\\{KEY.hklm}"')
     held, bare = (" ".join(row.split()) for row in there.locator("tbody tr").all_inner_texts())

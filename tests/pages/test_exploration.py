@@ -113,7 +113,8 @@ def test_a_check_that_is_not_complete_says_what_is_left(opened: Opened) -> None:
     assert "Inconclusive: 7 forks" in told
     assert "PASS" not in told
     document["writes"]["edit"]["fates"] = {}
-    assert "edit made no registry change in the timings checked" in said(opened(exploration(document, {})), ".exploration")
+    told = said(opened(exploration(document, {})), ".exploration")
+    assert "edit made no registry change in the timings checked" in told
 
 
 def test_where_nothing_is_expected_nothing_holds(opened: Opened) -> None:
@@ -232,7 +233,7 @@ def test_regions_are_cut_by_how_far_the_windows_are_apart() -> None:
     assert drawn[0]["outline"] == [(16, 20), (20, 20), (40, 40), (40, 44)]
     assert drawn[1]["outline"] == [(10, 20), (16, 20), (40, 44), (40, 50), (10, 50)]
     assert drawn[2]["outline"] == [(20, 20), (30, 20), (20, 30)]
-    assert drawn[1]["words"].endswith("the second less the first at least 4 s")
+    assert drawn[1]["words"].endswith("step 2 minus step 1 is at least 4 s")
 
 
 @pytest.mark.parametrize("scheme", ["light", "dark"])

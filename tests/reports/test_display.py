@@ -106,7 +106,7 @@ def test_a_check_shows_each_fate_with_its_shortest_schedule() -> None:
     checked = failsim.check(RACE)
     fates = checked.writes["edit"].fates
     assert rows(checked)[1:] == [
-        [fate.upper(), f"{shown.schedules}", "".join(shown.departures) or "the run without a seed"]
+        [fate.upper(), f"{shown.schedules}", "".join(shown.departures) or "the default timing"]
         for fate, shown in fates.items()
     ]
     assert "edit depends on the timing" in parsed(checked).text_content()
@@ -116,15 +116,15 @@ def test_a_sweep_shows_shares_and_intervals() -> None:
     swept = failsim.sweep(RACE, seeds=100)
     for (fate, share), row in zip(swept.writes["edit"].fates.items(), rows(swept)[1:], strict=True):
         assert [row[0], row[3], row[4]] == [fate.upper(), f"{share.count}", f"{share.first_seed}"]
-        assert row[1] == f"{100 * share.share:.1f} %"
-        assert row[2] == " to ".join(f"{100 * bound:.1f} %" for bound in share.ci95)
+        assert row[1] == f"{100 * share.share:.1f}%"
+        assert row[2] == " to ".join(f"{100 * bound:.1f}%" for bound in share.ci95)
 
 
 def test_a_loss_map_shows_its_regions() -> None:
     drawing = failsim.loss_map(RACE, "edit", "step/2")
     parts = sorted(drawing.parts, key=lambda part: (part.piece.first, part.piece.second))
     assert [row[0] for row in rows(drawing)[1:]] == [f"edit {dict(part.fates)['edit'].upper()}" for part in parts]
-    assert rows(drawing)[1][1].startswith("edit from 10 s to 40 s, step 2 from 11 s to 41 s")
+    assert rows(drawing)[1][1] == "step 2 (crash NODE1) comes at least 0.3 s after step 1 (edit)"
 
 
 def test_hostile_names_are_shown_and_not_obeyed() -> None:

@@ -91,7 +91,9 @@ def sweep(document: Document) -> str:
 
 def loss_map(document: Document) -> str:
     """The regions of each fate, in words."""
-    axes = " and ".join(document["axes"][name]["name"] for name in document["windows"])
+    # The caller may have renamed the windows, so the axes are matched by position.
+    document = {**document, "axes": dict(zip(document["windows"], document["axes"].values(), strict=True))}
+    axes = " and ".join(axis["name"] for axis in document["axes"].values())
     parts = [_title(document["scenario"], f"Result depending on {axes}")]
     regions = sorted(document["regions"], key=lambda region: list(region["bounds"].values()))
     rows = [
