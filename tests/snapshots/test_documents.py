@@ -26,7 +26,7 @@ from failsim.scenario.model import FaultKind
 from tests.library import ROOT
 
 DOCS = ROOT / "sim" / "docs"
-PAGES = sorted(DOCS.rglob("*.md"))
+PAGES = [ROOT / "README.md", *sorted(DOCS.rglob("*.md"))]
 
 SLOW = {"hypothesis"}
 """Pages whose commands take many seconds."""
@@ -119,7 +119,7 @@ def test_its_python_runs(page: Path, number: int, tmp_path: Path) -> None:
 def test_every_page_is_linked_from_the_index() -> None:
     index = DOCS / "index.md"
     linked = {DOCS / link for link in re.findall(r"\]\(([^)#]+)", index.read_text(encoding="utf-8"))}
-    assert set(PAGES) - linked == {index}
+    assert set(DOCS.rglob("*.md")) - linked == {index}
 
 
 def test_every_word_of_a_verdict_is_explained() -> None:

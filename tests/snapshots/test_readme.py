@@ -1,20 +1,15 @@
-"""The README does not lie: its demo is what the program prints, its scenario and its Python run."""
+"""The README's script, links and test command. test_documents.py runs its examples."""
 
 from __future__ import annotations
 
-import io
 import os
 import re
 import subprocess
 import sys
 from pathlib import Path
 
-import failsim
-import pytest
 from failsim.history.verdict import Cause, Fate
 from failsim.registry import KeyPath, KeyTree, Value, write_hive, write_reg
-from failsim.report.demo import play
-from rich.console import Console
 
 from tests.library import ROOT
 
@@ -25,13 +20,8 @@ def blocks(language: str, page: str = README) -> list[str]:
     return re.findall(rf"```{language}\n(.*?)```", page, re.DOTALL)
 
 
-def test_the_demo_prints_what_the_readme_shows() -> None:
-    out = io.StringIO()
-    text = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8")
-    play(Console(file=out, width=80), lambda: text, lambda scenario: failsim.run(failsim.loads(scenario)))
-    printed = "\n".join(line.rstrip() for line in out.getvalue().splitlines())
-    shown = blocks("console")[0].split("...\n")[1].rstrip()
-    assert shown in printed
+def test_the_script_in_the_readme_is_the_bundled_one() -> None:
+    assert blocks("powershell") == [(ROOT / "scenarios" / "change-port.ps1").read_text(encoding="utf-8")]
 
 
 def test_a_hive_differs_from_a_reg_file_as_the_page_on_hives_shows(tmp_path: Path) -> None:
@@ -47,31 +37,6 @@ def test_a_hive_differs_from_a_reg_file_as_the_page_on_hives_shows(tmp_path: Pat
     variables = {**os.environ, "PYTHONPATH": str(ROOT / "sim")}
     done = subprocess.run(call, cwd=tmp_path, env=variables, capture_output=True, text=True, check=False)
     assert (done.stdout, done.returncode) == (shown, 1)
-
-
-RUN = ("$ failsim run ", "$ failsim runbook ", "$ failsim check ", "$ failsim sweep ")
-
-
-@pytest.mark.parametrize("block", [each for each in blocks("console") if each.startswith(RUN)])
-def test_a_run_prints_what_the_readme_shows(block: str) -> None:
-    typed, _, shown = block.partition("\n")
-    call = [sys.executable, "-m", "failsim", *typed.split()[2:]]
-    variables = {**os.environ, "PYTHONPATH": str(ROOT / "sim"), "COLUMNS": "80", "PYTHONIOENCODING": "utf-8"}
-    done = subprocess.run(call, cwd=ROOT, env=variables, capture_output=True, encoding="utf-8", check=False)
-    for part in shown.split("...\n"):
-        assert part in done.stdout
-
-
-def test_the_scenario_in_the_readme_comes_out_as_it_says() -> None:
-    assert failsim.run(failsim.loads(blocks("yaml")[0])).failures == ()
-
-
-def test_the_python_in_the_readme_runs() -> None:
-    variables = {**os.environ, "PYTHONPATH": str(ROOT / "sim")}
-    (block,) = [each for each in blocks("python") if each.startswith("import failsim")]
-    call = [sys.executable, "-c", block]
-    done = subprocess.run(call, cwd=ROOT, env=variables, capture_output=True, text=True, check=True)
-    assert done.stdout.startswith("lost\noffline-edit\nAt 16.2 s an operator set")
 
 
 def test_every_word_of_a_verdict_is_explained() -> None:
