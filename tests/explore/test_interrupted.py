@@ -81,7 +81,7 @@ def test_an_interrupted_map_tells_what_it_has() -> None:
     assert err == f"{WINDOW}: interrupted after {DONE} timings; the check is incomplete\n"
     status, out, again = interrupted(*call)
     assert (status, again) == (130, err)
-    assert f"Inconclusive: {document['left'][0]}" in out
+    assert f"Inconclusive: {document['left'][0]}" in " ".join(out.split())
 
 
 def test_what_a_search_made_goes_with_it() -> None:
