@@ -52,12 +52,15 @@ def window(name: str) -> str:
     return choice(name)
 
 
-def words(region: Region, loss_map: Mapping[str, Any]) -> str:
-    """Its bounds as conditions. `loss_map` is the map's document. Bounds that add nothing are left out."""
-    axes = [loss_map["axes"][name] for name in region["bounds"]]
+def words(region: Region, loss_map: Mapping[str, Any] | None = None) -> str:
+    """Its bounds as conditions. With the map's document, steps are named and bounds that add nothing are left out."""
+    axes: list[Mapping[str, Any]] = [
+        loss_map["axes"][name] if loss_map else {"name": window(name), "instant": False} for name in region["bounds"]
+    ]
     bounds = [list(each) for each in region["bounds"].values()]
     bounds += [list(region[key]) for key in ("difference", "sum") if key in region]
-    _drop_implied(bounds, [loss_map["windows"][name] for name in region["bounds"]], summed="sum" in region)
+    if loss_map:
+        _drop_implied(bounds, [loss_map["windows"][name] for name in region["bounds"]], summed="sum" in region)
     said = [
         f"{each['name']} {'comes' if each['instant'] else 'is'} {_range(low, high, instant=each['instant'])}"
         for each, (low, high) in zip(axes, bounds, strict=False)
