@@ -40,9 +40,9 @@ PATIENCE = 60
 ANEW = "there is no result; run the command again to start over"
 
 CALLS = {
-    "run": (("run", EDIT, *OPEN_END), "--until TIME ends it earlier"),
+    "run": (("run", EDIT, *OPEN_END), "use --until TIME for a shorter run"),
     "run several": (("run", EDIT, "long.yaml", "--naive"), "1 of 2 scenarios finished; continue with long.yaml"),
-    "stream": (("run", EDIT, *OPEN_END, "--stream", "out.jsonl"), "--until TIME ends it earlier"),
+    "stream": (("run", EDIT, *OPEN_END, "--stream", "out.jsonl"), "use --until TIME for a shorter run"),
     "check": (("check", "wide.yaml", "--jobs", "1"), "; the check is incomplete"),
     "check, two": (("check", "wide.yaml", "--jobs", "2", "--page", "out.html"), "; the check is incomplete"),
     "map": (("check", "wide.yaml", "--map", "edit"), "; the check is incomplete"),
@@ -138,7 +138,7 @@ def test_it_says_what_is_complete_and_what_to_do(name: str, to_all: bool, folder
     *before, last = err.decode().splitlines()
     told = (" timings checked, ", ": written")  # how far it is, each half minute, and the page
     assert all(any(each in line for each in told) for line in before), err.decode()
-    assert ": interrupted: " in last
+    assert ": interrupted" in last
     assert says in last
     assert b"Traceback" not in out
     written = {folder / "out.html"} if name == "check, two" else set()  # what is explored can be looked at

@@ -64,7 +64,7 @@ def test_a_failure_stays_one():
 def test_a_notebook_says_it():
     late = failsim.loads(LATE)
     for each in (failsim.run(late), failsim.sweep(late, seeds=2)):
-        assert "Not decided: line 1 was not analyzed" in each._repr_html_()
+        assert "line 1 was not analyzed" in each._repr_html_().partition("INCONCLUSIVE")[2]
 
 
 def test_a_sweep_names_the_first_seed_and_only_its_own(tmp_path):

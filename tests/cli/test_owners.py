@@ -33,10 +33,10 @@ def test_every_output_has_the_guard_and_only_any_owner_fails(how, form):
 
 def test_the_page_has_the_condition_and_no_correction_for_the_other_owner():
     assert runbook("a.ps1", EDIT, "--page", "a.html").exit_code == 0
-    assert "survives the next failover, if NODE1 owns Print Group." in Path("a.html").read_text("utf-8")
+    assert "survives a failover, if NODE1 owns Print Group." in Path("a.html").read_text("utf-8")
     assert runbook("a.ps1", EDIT, "--page", "a.html", "--any-owner").exit_code == 1
     page = Path("a.html").read_text("utf-8")
-    assert ("<h2>Owner of Print Group</h2>" in page, "<h2>Corrected</h2>" in page) == (True, False)
+    assert ("<h2>Owner of Print Group</h2>" in page, '<pre data-part="corrected"' in page) == (True, False)
 
 
 def test_the_failing_owner_can_be_replayed_and_written():

@@ -376,7 +376,7 @@ def test_what_was_taken_for_talk_stands_with_the_verdict(capsys, ticket, tmp_pat
     status, out, _ = called(capsys, ticket, *ONLINE, *more, "--page", str(page))
     assert status == 0
     assert f"  line 1: New port\n  line 5: {THANKS}\n" in out.partition("Ignored as commentary")[2]
-    assert re.search(rf"{THANKS}.*>talk<(?s:.*)read lines 1, 5\.", page.read_text(encoding="utf-8"))
+    assert re.search(rf"{THANKS}.*commentary<(?s:.*)lines 1, 5 was ignored", page.read_text(encoding="utf-8"))
     document = json.loads(called(capsys, ticket, *ONLINE, *more, "--json")[1])
     assert document["taken_for_talk"] == [{"line": 1, "text": "New port"}, {"line": 5, "text": THANKS}]
 

@@ -35,7 +35,7 @@ def test_reports_name_it():
     call("report scenarios/a.yaml --out out")
     for pattern in ("*.md", "*.xml"):
         assert "line 2 was not fully analyzed" in next(Path("out").glob(pattern)).read_text("utf-8")
-    assert 'class="outcome failed">in doubt' in Path("a.html").read_text("utf-8")
+    assert '">inconclusive</td>' in Path("a.html").read_text("utf-8")
 
 
 def test_pytest_does_not_pass_it():
@@ -49,5 +49,5 @@ def test_the_page_does_not_say_that_all_survives_where_a_check_has_found_a_loss(
     Path("edit.txt").write_text(EDIT, "utf-8")
     assert call("runbook edit.txt --cluster cluster.yaml --check --disturbed --page b.html").exit_code == 1
     page = Path("b.html").read_text("utf-8")
-    assert "Every change survives" not in page
+    assert "<h1>FAIL: " in page
     assert " during the procedure: " in page

@@ -39,7 +39,7 @@ def described(verdict: Verdict) -> list[Described]:
     for write in verdict.writes:
         event = verdict.monitor.courses[write.id].event
         name = event.value or "(default)"
-        if len(keys[write.location, write.value]) > 1:  # one line sets this name in several keys
+        if not event.value or len(keys[write.location, write.value]) > 1:  # the name alone is ambiguous
             name = f"{event.key.name}\\{name}"
         outcome = f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
         node = f" on {write.node}" if several_nodes and write.fate is not Fate.UNPROTECTED else ""

@@ -64,7 +64,7 @@ def reason(verdict: Verdict, write: WriteVerdict) -> Reason:
         return Reason((f"The simulation ends before the cluster saves {_CHANGES}.",))
     first = _not_saved(verdict, course, resource, write.cause)
     if write.fate is Fate.UNKNOWN:
-        unread = f"The content of the checkpoint is not known, because {resource} was offline at the start."
+        unread = f"The contents of the checkpoint are unknown, because {resource} was offline at the start."
         return Reason((first, unread, f"To find out, bring {resource} online and collect the cluster again."))
     return Reason((first, *_restore(verdict, course, resource, write.cause)))
 
@@ -86,8 +86,10 @@ def _not_saved(verdict: Verdict, course: Course, resource: str, cause: Cause) ->
     if not verdict.begin.engine["saves_on_change"]:
         return f"The cluster does not save {_CHANGES} while {resource} is online ('saves_on_change' is false)."
     gone = course.outrun.get(resource)
-    what = f"{resource} stops" if gone is None else f"{resource} fails"
-    return f"{f'{node} goes down' if isinstance(gone, events.NodeState) else what} before the cluster saves {_CHANGES}."
+    if gone is None:
+        return f"The cluster does not save {_CHANGES} before {resource} stops."
+    what = f"{node} goes down" if isinstance(gone, events.NodeState) else f"{resource} fails"
+    return f"{what} before the cluster saves {_CHANGES}."
 
 
 def _offline(verdict: Verdict, course: Course, resource: str) -> str:
