@@ -22,7 +22,7 @@ from failsim.scenario.model import Scenario
     epilog=options.examples(
         ("failsim replay fs1-ND9T...", "repeat the run"),
         ("failsim replay fs1-ND9T... my.yaml", "if the file has moved"),
-        ("failsim replay fs1-ND9T... --shrink --out lost.yaml", "minimize it"),
+        ("failsim replay fs1-ND9T... --shrink --out lost.yaml", "minimize the scenario"),
     )
 )
 @click.argument("token", metavar="TOKEN")
@@ -30,7 +30,7 @@ from failsim.scenario.model import Scenario
 @options.verdict_as_json
 @options.history
 @click.option("--shrink", is_flag=True, help="Print the smallest scenario that still shows the same problem.")
-@click.option("--write", metavar="LABEL", help="With --shrink: label or ID of the write whose outcome must stay.")
+@click.option("--write", metavar="LABEL", help="With --shrink: preserve the outcome of the write with this label or ID.")
 @click.option("--out", metavar="FILE", help="With --shrink: write the scenario to FILE, and show its run.")
 @click.option("--verbose", is_flag=True, help="Also show membership and witness events.")
 def replay(

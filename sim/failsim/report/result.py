@@ -74,9 +74,9 @@ def scenario_summary(verdict: Verdict) -> str:
         parts.append(f"{f'{number:,}' if at else counted(number, 'registry change')} {outcome}{said}")
     if not fates:
         parts.append("no registry change is made")
-    if not expect.stated:
-        parts.append("the scenario has no 'expect:' to check")
-    elif verdict.passed and not expect.writes and expect.changes is None:
+    if verdict.passed and verdict.diverged is None and not expect.stated:
+        parts.insert(0, "the scenario has no 'expect:' to check, so nothing can fail")
+    elif verdict.passed and expect.stated and not expect.writes and expect.changes is None:
         parts.insert(0, "the final state is as expected")
     return _sentence(parts)
 
