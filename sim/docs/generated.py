@@ -302,7 +302,8 @@ def numbers_of() -> str:
             for name, number in numbers.items():
                 stands = generation.at(number, generation.release)
                 assumed = "assumed: " if stands.assumed else ""
-                lines.append(f"| `{name}` | {profile.worth(title, stands)} | {assumed}{_escaped(stands.source)} |")
+                value = profile.worth(title, name, stands)
+                lines.append(f"| `{name}` | {value} | {assumed}{_escaped(stands.source)} |")
     return "\n".join(lines) + "\n"
 
 

@@ -121,3 +121,13 @@ def test_the_listing_shows_every_number(generation: Generation, capsys: pytest.C
         assert f" {name}: " in text
     differences(console(width=100))
     assert "FailoverThreshold" in capsys.readouterr().out
+
+
+@ALL
+def test_the_listing_shows_units_and_meanings(generation: Generation, capsys: pytest.CaptureFixture[str]) -> None:
+    for release in generation.releases:
+        show(generation.name, release, console(width=100))
+        text = capsys.readouterr().out
+        assert not re.search("0xFFFFFFFF|4294967295", text)
+        for line in ("PendingTimeout: 180000 ms (3min)", "FailoverPeriod: 6 hours", "FailbackWindowEnd: not set"):
+            assert line in text

@@ -235,7 +235,7 @@ REFUSED: list[tuple[str, Damage, str]] = [
     ("key free", put(b"Sub", -80, "<i", 88), "is a free cell"),
     ("key's name too long", put(b"Sub", -4, "<H", 500), "a key needs 580 bytes"),
     ("key's name with backslash", put(b"Sub", 1, "<B", 92), "contains a backslash"),
-    ("equal names", put(b"Other", -4, "<H", 0), "duplicate or empty subkey name"),
+    ("equal names", put(b"Other", -4, "<H", 0), "or a subkey with no name"),
     ("subkeys: more", put(b"Sub", -56, "<I", 2), "subkey count is 2, but its list has 1"),
     ("subkeys: nowhere", put(b"Sub", -48, "<I", 0xFFFFFFFF), "is outside the file"),
     ("subkeys: the root again", put(b"lh\1\0", 4, "<I", 32), "is already used"),

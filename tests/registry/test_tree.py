@@ -280,7 +280,7 @@ def test_a_subtree_that_stands_in_two_places_is_one_object_and_digested_once() -
 
 
 def test_a_tree_cannot_be_without_itself_and_a_text_is_no_path() -> None:
-    with pytest.raises(ValueError, match="cannot be without itself"):
+    with pytest.raises(ValueError, match="cannot remove the root key"):
         EMPTY.without_key(())
     with pytest.raises(AssertionError, match=r"use KeyPath\.parse"):
         EMPTY.with_key("SOFTWARE")

@@ -140,8 +140,8 @@ CASES = [
     # --- names
     Malformed("a node twice", "[NODE1, NODE2]\n  groups", "[NODE1, node1]\n  groups", 3, 18, "not case-sensitive"),
     Malformed("unknown preferred owner", "preferred_owners: [NODE1, NODE2]", "preferred_owners: [NODE3]", 6, 26, "did you mean"),
-    Malformed("needs that nothing fills", "        Other: {}", "        Other: {needs: {HKLM\\SOFTWARE\\Contoso\\Spooler: {Port: {between: [1, 79]}}}}", 11, 24, "'HKLM\\SOFTWARE\\Contoso\\Spooler\\Port' is 80 on NODE1, where the resource is online; it needs 1 to 79"),
-    Malformed("needs of the wrong type", "        Other: {}", "        Other: {needs: {HKLM\\SOFTWARE\\Contoso\\Spooler: {Port: [fast, safe]}}}", 11, 24, "it needs 'fast' or 'safe'"),
+    Malformed("needs that nothing fills", "        Other: {}", "        Other: {needs: {HKLM\\SOFTWARE\\Contoso\\Spooler: {Port: {between: [1, 79]}}}}", 11, 24, "'HKLM\\SOFTWARE\\Contoso\\Spooler\\Port' is 80 on NODE1, where the resource is online; it must be 1 to 79"),
+    Malformed("needs of the wrong type", "        Other: {}", "        Other: {needs: {HKLM\\SOFTWARE\\Contoso\\Spooler: {Port: [fast, safe]}}}", 11, 24, "it must be 'fast' or 'safe'"),
     Malformed("needs between nothing", "        Other: {}", "        Other: {needs: {HKLM\\SOFTWARE\\Contoso\\Spooler: {Port: {between: [9, 1]}}}}", 11, 73, "put the smaller number first"),
     Malformed("an unknown way to read", "        Other: {}", "        Other: {reads: allways}", 11, 24, "did you mean 'always'?", True),
     Malformed("the owner is no possible owner", "        Other: {}", "        Other: {possible_owners: [NODE2]}", 11, 34, "NODE1 owns the group but is not a possible owner"),

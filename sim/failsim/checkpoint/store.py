@@ -350,7 +350,7 @@ def save(tenure: Tenure, slot: Slot, tree: KeyTree | None) -> Op[ImageFile | Con
 
     Contested where another owner has claimed the disk meanwhile: whether the image landed or not, nobody will read it.
     """
-    assert tenure.writer, f"{slot.key} is saved by nobody: the disk was not taken over"
+    assert tenure.writer, f"{slot.key} cannot be saved: no node owns the quorum disk"
     version = yield from next_version(slot)
     image = ImageFile(
         folder=slot.folder,
@@ -407,7 +407,7 @@ def publish(tenure: Tenure, image: ImageFile) -> Op[None]:
 
 def quarantine(tenure: Tenure, slot: Slot, content: RegFile) -> Op[str | Contested | Win32]:
     """Make an undo file durable under a number that was free; its name. It stays until somebody deletes it."""
-    assert tenure.writer, f"edits of {slot.key} are quarantined by nobody: the disk was not taken over"
+    assert tenure.writer, f"edits of {slot.key} cannot be quarantined: no node owns the disk"
     names = yield from list_folder(slot.folder)
     taken = [int(found[2]) for found in map(_UNDO.fullmatch, names) if found and int(found[1]) == slot.number]
     number = 1 + max(taken, default=0)

@@ -219,7 +219,7 @@ def _inconclusive(cluster: Cluster, coverage: tuple[Coverage, ...]) -> Iterator[
         if each.startswith(NO_CHECKPOINTS):
             yield f"The {each.partition(': ')[0]} could not be listed. Collect the cluster again."
     for conflict in cluster.conflicts():
-        yield f"{conflict}. Remove the outdated file."
+        yield f"{conflict}. Remove the outdated export."
 
 
 def _coverage(cluster: Cluster, bare: dict[str, KeyTree], found: list[Finding]) -> Iterator[Coverage]:

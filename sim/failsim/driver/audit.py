@@ -27,7 +27,7 @@ def check_ledger(world: World) -> None:
     """The history must account for every registry: what the ledger holds by events alone is what is there."""
     for node, machine in world.machines.items():
         assert world.recorder.ledger.nodes[node].tree == machine.registry.root.without_key(HIVE), (
-            f"the history does not explain {node}"
+            f"the history does not explain the registry of {node}"
         )
     if world.database.underway is None:
         _check_databases(world)
@@ -45,7 +45,7 @@ def _check_databases(world: World) -> None:
         assert ledger.copies[node].tree == copy.root, f"the history does not explain the cluster database of {node}"
     disk = world.database.disk
     assert (None if ledger.quorum is None else ledger.quorum.tree) == disk, (
-        "the history does not explain what the quorum disk has of the cluster database"
+        "the history does not explain the cluster database on the quorum disk"
     )
     active = [world.database.copies[node].sequence for node in world.cluster.active()]
-    assert len(set(active)) <= 1, f"members have cluster databases of different updates: {active}"
+    assert len(set(active)) <= 1, f"active nodes have different versions of the cluster database: {active}"

@@ -182,7 +182,7 @@ def answer_to(world: World, node: str, command: Command) -> Answer:
             return Answer(output=listings.node_property(world.cluster, of, name))
         case Reconfigure(change=change):
             return Answer(change.refusal(world.cluster), edits=intended(world, change, node))
-    raise AssertionError(f"nobody answers {request!r}")
+    raise AssertionError(f"no handler for {request!r}")
 
 
 LISTING = (
@@ -229,7 +229,7 @@ def _resource(world: World, request: OnResource, shell: Shell) -> Answer:
             if seen.process:
                 processes.end_process(world, owner, name, (), "died")
             return Answer(start=(HandleFailure(owner, name),))
-    raise AssertionError(f"nobody answers {request!r}")
+    raise AssertionError(f"no handler for {request!r}")
 
 
 def _until_settled(request: OnResource, name: str, wanted: State, start: tuple[Operation, ...]) -> Answer:
@@ -352,7 +352,7 @@ def _node(world: World, here: str, request: OnNode, shell: Shell) -> Answer:
             if seen is not NodeState.PAUSED:
                 return Answer(Win32.CLUSTER_NODE_DOWN)
             return Answer(node=(name, NodeState.UP), start=_returning(world, name, request.failback))
-    raise AssertionError(f"nobody answers {request!r}")
+    raise AssertionError(f"no handler for {request!r}")
 
 
 def _drain(world: World, name: str, request: OnNode) -> Answer:

@@ -30,7 +30,7 @@ from failsim.driver.world import Interpreter, Landings, Notices, Performers
 
 def _joined(*tables: Mapping[type, Any]) -> dict[type, Any]:
     joined = {kind: what for table in tables for kind, what in table.items()}
-    assert len(joined) == sum(map(len, tables)), "a type stands in two tables"
+    assert len(joined) == sum(map(len, tables)), "an effect type has two handlers"
     return joined
 
 

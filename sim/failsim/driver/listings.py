@@ -210,7 +210,7 @@ def node_property(cluster: Cluster, node: str, name: str) -> str:
             return cluster.nodes[node].state
         case "NodeWeight":
             return str(int(node not in cluster.plan.quorum.without_vote))
-    assert name == "DynamicWeight", f"{name} is no property of a node"
+    assert name == "DynamicWeight", f"{name} is not a node property"
     return str(int(node in cluster.votes.nodes))
 
 
@@ -224,7 +224,7 @@ def cluster_property(cluster: Cluster, name: str) -> str:
             return str(int(quorum.dynamic))
         case "WitnessDynamicWeight":
             return str(int(cluster.votes.witness))
-    assert name == "LowerQuorumPriorityNodeID", f"{name} is no property of a cluster"
+    assert name == "LowerQuorumPriorityNodeID", f"{name} is not a cluster property"
     return str(0 if quorum.lower_priority is None else cluster.plan.nodes.index(quorum.lower_priority) + 1)
 
 

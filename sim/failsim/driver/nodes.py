@@ -137,7 +137,7 @@ def _land_late(
 
 def lost(world: World, gone: UnreachableError) -> None:
     """A node, or its cluster service alone, was found gone: that was a fault, whoever made it."""
-    assert world.is_news(gone), f"{gone.node} was asked for something though it is known to be gone"
+    assert world.is_news(gone), f"{gone.node} received a request although it is down"
     kind = FaultKind.STOP_SERVICE if gone.service else FaultKind.CRASH
     because = (world.emit(events.Fault, gone.node, fault=kind, parameters={"found": "gone"}),)
     if gone.service:
@@ -156,7 +156,7 @@ def crash(world: World, node: str, because: tuple[int, ...]) -> None:
     world.kill(lambda operation: operation.host == node)
     left = machine.on_disk.without_key(HIVE)
     if left != ledger.nodes[node].tree.without_volatile() and left != ledger.flushed[node].tree:
-        raise AssertionError(f"the disk of {node} holds what was never flushed")
+        raise AssertionError(f"the disk of {node} contains data that was never flushed")
     if left != ledger.nodes[node].tree:
         world.emit(events.HiveReverted, node, because, to="flush")
     world.by_hand = frozenset(each for each in world.by_hand if each[0] != node)

@@ -152,7 +152,7 @@ class QuorumStore(ABC):
     def save_late(self, checkpoint: Checkpoint, tree: KeyTree, host: str, tenure: Tenure) -> Win32:
         """A write under a tenure that has ended lands on the disk: it is refused, and nobody reads what it left."""
         answer = self.ask(host, store.save, tenure, self._slot(checkpoint), tree)
-        assert not isinstance(answer, ImageFile), f"the store takes a write of {host}, which owns the disk no more"
+        assert not isinstance(answer, ImageFile), f"accepted a write from {host}, which no longer owns the disk"
         return answer if isinstance(answer, Win32) else Win32.QUORUM_OWNER_ALIVE
 
     def load(self, checkpoint: Checkpoint, host: str) -> Image | Win32:

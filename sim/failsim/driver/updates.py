@@ -136,8 +136,8 @@ def _apply(world: World, running: Running, effect: global_update.Apply) -> Win32
 
 def _underway(world: World, ticket: int) -> Underway:
     underway = world.database.underway
-    assert underway is not None, f"update {ticket} goes on without the lock"
-    assert underway.ticket == ticket, f"update {ticket} goes on while {underway.ticket} has the lock"
+    assert underway is not None, f"update {ticket} continues without the lock"
+    assert underway.ticket == ticket, f"update {ticket} continues while {underway.ticket} has the lock"
     return underway
 
 
@@ -153,7 +153,7 @@ def conclude(world: World, ticket: int, error: Win32 | None, because: tuple[int,
     purpose = databases.purposes.get(ticket)
     if purpose is not None:
         if error is None:
-            assert underway is not None, f"update {ticket} is acknowledged, and was never made"
+            assert underway is not None, f"update {ticket} was acknowledged but never applied"
             _come_to_be(world, ticket, purpose, underway)
         else:
             _come_to_nothing(world, purpose, underway)
@@ -228,7 +228,7 @@ def give_up(world: World, ticket: int) -> None:
 
 def applied_to(root: KeyTree | None, update: LogRecord) -> KeyTree:
     """HKEY_LOCAL_MACHINE with the update in it."""
-    assert root is not None, f"update {update.sequence} changes a database that there is not"
+    assert root is not None, f"update {update.sequence} changes a database that does not exist"
     return apply_reg(root, RegFile(5, update.entries))
 
 

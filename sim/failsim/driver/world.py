@@ -158,7 +158,7 @@ class World:
 
     def copy(self) -> World:
         """An independent world at the same instant: its future is the same."""
-        assert self._copyable, "nobody knows any more what its operations were answered"
+        assert self._copyable, "the results of its operations were not recorded"
         other = World.__new__(World)
         other.cluster = self.cluster
         other.choices, other.recorder = self.choices.copy(), self.recorder.copy()

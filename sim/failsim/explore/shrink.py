@@ -24,6 +24,7 @@ from failsim.explore.target import Failure, ShrinkError, Target, chosen
 from failsim.explore.token import Recipe
 from failsim.history import events
 from failsim.judge.verdict import Verdict
+from failsim.scenario.building import with_profile
 from failsim.scenario.document import ScenarioError, compose, item_of, read_bytes
 from failsim.scenario.loader import loads, of_document
 from failsim.scenario.model import Scenario
@@ -188,10 +189,9 @@ def _as_called(document: Document, recipe: Recipe, scenario: Scenario, target: T
     called: dict[str, str] = {}
     if recipe.policy is not None:
         called["policy"] = str(recipe.policy)
-    if scenario.generation is not None:
-        called["profile"] = str(scenario.generation)
+    ran = scenario if recipe.profile is None else scenario.under(recipe.profile)
     found = {key: each for key, each in document.items() if key not in ("about", "expect")}
-    found |= {"scenario": target.title, "cluster": {**document["cluster"], **called}}
+    found |= {"scenario": target.title, "cluster": with_profile(document["cluster"], ran.generation) | called}
     if recipe.until is not None:
         found["until"] = f"{recipe.until}us"
     return found | ({"expect": target.stated} if isinstance(target, Failure) else {})

@@ -127,7 +127,7 @@ class Ledger:
         for checkpoint in begin.checkpoints:
             owner = begin.resources[checkpoint.resource].node
             tree = self.nodes[owner].tree.at(physical(checkpoint.key))
-            assert tree is not None, f"{owner} has no {checkpoint.key.hklm} to begin with"
+            assert tree is not None, f"{owner} has no key {checkpoint.key.hklm} at the start"
             assumed = (physical(checkpoint.key),) if checkpoint.resource in begin.assumed else ()
             image = Image(checkpoint.version, tree.without_volatile(), {}, assumed)
             self.newest[checkpoint.resource, checkpoint.key] = image
@@ -228,7 +228,7 @@ class Ledger:
             if at in local.standing:
                 place.standing[at] = local.standing[at]
         tree = place.tree.at(key)
-        assert tree is not None, f"event {event.id} merges {event.key.hklm} away"
+        assert tree is not None, f"event {event.id} deletes {event.key.hklm} in a merge"
         writes = _ids(place.standing)
         self.merging[event.resource, event.key] = Image(before.version, tree, place.standing, before.assumed, writes)
         return self._quarantined(event)
@@ -318,7 +318,7 @@ class Ledger:
         assert event.node is not None
         source = self.quorum if event.sponsor is None else self.copies[event.sponsor]
         if source is None:
-            raise HistoryError(f"event {event.id} loads what the quorum disk does not hold")
+            raise HistoryError(f"event {event.id} loads data that is not on the quorum disk")
         here = self.copies[event.node]
         undone: list[int] = []
         for at in _changed(here.tree, source.tree, KeyPath(())):

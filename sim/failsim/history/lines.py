@@ -101,7 +101,7 @@ def _plain(value: Any) -> Any:
             return [_plain(item) for item in value]
         case msgspec.Struct():
             return {name: _plain(getattr(value, name)) for name in value.__struct_fields__}
-    raise TypeError(f"no JSON for {value!r}")
+    raise TypeError(f"cannot convert {value!r} to JSON")
 
 
 def plain_tree(tree: KeyTree) -> dict[str, Any]:

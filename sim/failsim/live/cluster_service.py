@@ -48,14 +48,14 @@ class ClusterService:
                 self.operations.pop(number).close()
                 return None
             case "registry", (str(), *_):
-                assert self.registry is not None, "this node's registry is not reached from here"
+                assert self.registry is not None, "this process has no access to the node's registry"
                 return ask(self.registry, *arguments)
             case "store", (operation, tuple(told), bool(refuses)):
                 owner = self.reservation.reserve(*told) if operation is store.take_over else None
                 if owner is not None:
                     return store.Contested(owner, 0)
                 return self.files.carry_out(operation(*told), refuses=refuses)
-        raise AssertionError(f"a cluster service was asked {what!r} with {arguments!r}")
+        raise AssertionError(f"unknown Cluster service request {what!r} with arguments {arguments!r}")
 
 
 def main(parent: Connection, address: str, disk: str) -> None:

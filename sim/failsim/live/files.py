@@ -84,7 +84,7 @@ class RealFiles:
             case FlushFolder(folder=folder):
                 _flush(self.root / folder)
             case _:
-                raise AssertionError(f"no file effect: {effect!r}")
+                raise AssertionError(f"unknown file operation: {effect!r}")
         return None
 
 

@@ -38,7 +38,7 @@ class HiveFile:
         try:
             return read_hive(self.hive.read_bytes())
         except HiveError as error:
-            raise AssertionError(f"{self.hive} does not read, and its log is not whole: {error}") from error
+            raise AssertionError(f"cannot read {self.hive} or recover it from its log: {error}") from error
 
 
 def _write(path: Path, data: bytes) -> None:

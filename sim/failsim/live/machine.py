@@ -158,7 +158,7 @@ class LiveMachine:
 
     def switch_on(self, setup: KeyTree | None) -> None:
         """Start the system, which finds this registry (with the volatile keys that no disk has) or its own disk's."""
-        assert self._system is None, f"{self.name} runs already"
+        assert self._system is None, f"{self.name} is already running"
         worker = Worker(self._template, registry_service.__name__, str(self.folder), self._address, self.ground)
         worker.tell("begin", setup)
         self._system = worker

@@ -95,7 +95,7 @@ class RegistryService:
             case "flush":
                 return self.flush()
             case _:
-                assert verb in VERBS, f"no verb of a registry: {verb}"
+                assert verb in VERBS, f"unknown registry operation: {verb}"
         made = getattr(self.registry, verb)(*arguments)
         if verb == "watch":
             self.watches.setdefault(client, set()).add(made)

@@ -354,7 +354,7 @@ class _Reader:
                 continue
             entries = {upcase(names[each]): (names[each], trees[each]) for each in range(first, first + count)}
             if len(entries) != count or "" in entries:
-                self._fail(self.places[number], "a key has a duplicate or empty subkey name")
+                self._fail(self.places[number], "a key has two subkeys with the same name, or a subkey with no name")
             if self.strict:
                 self._check_order(list(entries), first)
             trees[number] = KeyTree.stable(values, NameMap.of_entries(entries), class_name)

@@ -128,7 +128,7 @@ class Registry:
         if not missing:
             return False
         if depth == 0:
-            raise Win32Error(Win32.INVALID_PARAMETER, f"{key.hklm}: no key can be created right below HKLM")
+            raise Win32Error(Win32.INVALID_PARAMETER, f"{key.hklm}: cannot create a key directly under HKLM")
         if len(key) > DEPTH_LIMIT or len(missing) > LEVELS_LIMIT or any(map(_too_long, missing)):
             raise Win32Error(Win32.INVALID_PARAMETER, key.hklm)
         if there.volatile and not volatile:
@@ -307,7 +307,7 @@ class Registry:
         for number, watch in self._watches.items():
             if not watch.gone and watch.filter & Filter.NAME and key.covers(watch.key):
                 lost = tree.at(watch.key.below(key))
-                assert lost is not None, f"a watch of {watch.key}, which is not there, is not gone"
+                assert lost is not None, f"the deleted key {watch.key} is still being watched"
                 if lost.keys:
                     self._tell(number, watch)
 

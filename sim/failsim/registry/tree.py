@@ -401,7 +401,7 @@ class KeyTree:
         """The tree without that key and all below it; itself where it is not there. ValueError for the empty path."""
         path = _path(path)
         if not path.names:
-            raise ValueError("a tree cannot be without itself")
+            raise ValueError("cannot remove the root key of a tree")
         if self.at(path) is None:
             return self
         return self._changed(path.names[:-1], lambda tree: tree._with_keys(tree.keys.without(path.name), None))

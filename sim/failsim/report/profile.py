@@ -25,7 +25,7 @@ def show(profile: Profile, release: str | None, out: Console) -> None:
         say(out, title, style="bold")
         for name, number in found.items():
             stands = generation.at(number, named)
-            say(out, f"{signs(out)['bullet']} {name}: {worth(title, stands)}", indent=2, hang=2)
+            say(out, f"{signs(out)['bullet']} {name}: {worth(title, name, stands)}", indent=2, hang=2)
             word = "assumed: " if stands.assumed else ""
             say(out, f"{word}{stands.source}", indent=4, hang=2, style="yellow" if stands.assumed else "dim")
     out.print()
@@ -44,7 +44,7 @@ def differences(out: Console) -> None:
     for at, title in enumerate(titles):
         tables = [[*chapters(each)][at][1] for each in generations]
         for name in dict.fromkeys(name for each in tables for name in each):
-            shown = [_stated(title, each, tables[which].get(name)) for which, each in enumerate(generations)]
+            shown = [_stated(title, name, each, tables[which].get(name)) for which, each in enumerate(generations)]
             if len(set(shown)) > 1:
                 table.add_row(name, *shown)
     table.add_row("checkpoint storage", *(each.images for each in generations))
@@ -64,14 +64,41 @@ def chapters(generation: Generation) -> Iterator[tuple[str, dict[str, Number]]]:
     yield "Group properties", generation.group
 
 
-def _stated(title: str, generation: Generation, number: Number | None) -> str:
-    return "n/a" if number is None else worth(title, generation.at(number, generation.release))
+def _stated(title: str, name: str, generation: Generation, number: Number | None) -> str:
+    return "n/a" if number is None else worth(title, name, generation.at(number, generation.release))
 
 
-def worth(title: str, number: Number) -> str:
-    """The number as a scenario writes it."""
+_UNITS = {
+    "quorum_log_size": "bytes",
+    "RestartPeriod": "ms",
+    "RestartDelay": "ms",
+    "RetryPeriodOnFailure": "ms",
+    "LooksAlivePollInterval": "ms",
+    "IsAlivePollInterval": "ms",
+    "PendingTimeout": "ms",
+    "FailoverPeriod": "hours",
+}
+_MEANINGS = {
+    ("RestartAction", 2): "2 (restart, then fail over)",
+    ("AutoFailbackType", 0): "0 (no failback)",
+    ("RetryPeriodOnFailure", NEVER): "no retry",
+    ("LooksAlivePollInterval", NEVER): "the resource type's interval (looks_alive)",
+    ("IsAlivePollInterval", NEVER): "the resource type's interval (is_alive)",
+    ("FailoverThreshold", NEVER): "number of nodes minus 1",
+    ("FailbackWindowStart", NEVER): "not set",
+    ("FailbackWindowEnd", NEVER): "not set",
+}
+
+
+def worth(title: str, name: str, number: Number) -> str:
+    """A setting's value with its unit, or its meaning if the value is a code."""
     if title == QUORUM:
         return "on" if number.value else "off"
     if title == TIMES:
         return format_time(number.value)
-    return "0xFFFFFFFF" if number.value == NEVER else str(number.value)
+    if meaning := _MEANINGS.get((name, number.value)):
+        return meaning
+    unit = _UNITS.get(name)
+    if unit == "ms" and number.value >= 1000:
+        return f"{number.value} ms ({format_time(number.value * 1000)})"
+    return f"{number.value} {unit}" if unit else str(number.value)

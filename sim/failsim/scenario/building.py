@@ -70,9 +70,14 @@ def _cluster_as_text(text: str, file: str, generation: Profile | None) -> str:
     """What is taken of a scenario: the same for every text that is tried on it."""
     document = compose(text.encode("utf-8", "surrogatepass"), file).data()
     kept = {part: document[part] for part in ("cluster", "registry", "may") if part in document}
-    if generation is not None:
-        kept["cluster"] = {**kept["cluster"], "profile": str(generation)}
-    return write(kept)
+    return write(kept | {"cluster": with_profile(kept["cluster"], generation)})
+
+
+def with_profile(cluster: dict[str, Any], profile: Profile | None) -> dict[str, Any]:
+    """A `cluster:` section with a profile override applied. The override uses its profile's default release."""
+    if profile is None:
+        return cluster
+    return {key: each for key, each in cluster.items() if key != "release"} | {"profile": str(profile)}
 
 
 def written_span(span: Span, sign: str = "") -> Any:

@@ -116,7 +116,7 @@ NODE = {
 CLUSTER = {"/ver[sion]": Takes.NOTHING, "/list": Takes.MAYBE}
 KNOWN = {"resource": RESOURCE, "group": GROUP, "node": NODE, "cluster": CLUSTER}
 
-RENAME = "use the new name from the start instead of renaming"
+RENAME = "use the new name in the cluster file instead"
 NO_PRIVATE = "use /properties for the common properties of a group or node"
 CRYPTO = "only registry checkpoints (/addcheckpoints) are simulated"
 UNMODELLED = {
@@ -454,7 +454,7 @@ def _resource_with(resource: str, switch: Switch, value: Word, names: Names) -> 
 def _create(name: Word | None, switches: Switches, wait: Switch | None, names: Names) -> Request:
     """`/create /group:G /type:T [/separate]`; a Resource Monitor of its own makes no difference here."""
     if name is None:
-        raise CommandError("missing the name of the resource to create", switches["/create"].offset)
+        raise CommandError("missing resource name before /create", switches["/create"].offset)
     for switch in (*switches.values(), *((wait,) if wait is not None else ())):
         if switch.name not in ("/create", "/group", "/type", "/separate"):
             raise CommandError(f"{show(switch.name)} cannot be used with /create; remove it", switch.offset)

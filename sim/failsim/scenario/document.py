@@ -75,12 +75,12 @@ class Item:
 
     def get(self, key: str) -> Item | None:
         """The item below that key."""
-        assert isinstance(self.value, dict), f"{self.value!r} is no map"
+        assert isinstance(self.value, dict), f"{self.value!r} is not a mapping"
         found: Item | None = self.value.get(key)
         return found
 
     def items(self) -> Iterable[tuple[str, Item]]:
-        assert isinstance(self.value, dict), f"{self.value!r} is no map"
+        assert isinstance(self.value, dict), f"{self.value!r} is not a mapping"
         return self.value.items()
 
     def data(self) -> Any:

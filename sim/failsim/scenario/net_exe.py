@@ -36,7 +36,7 @@ def parse(words: Sequence[Word], names: Names) -> Request:
     verb = ServiceVerb(words[0].text.lower())
     named = [word for word in words[1:] if word.text.lower() not in SURE]
     if not named:
-        raise CommandError("missing service name; write it as in 'net stop clussvc'")
+        raise CommandError("missing service name; add one, as in 'net stop clussvc'")
     if len(named) > 1:
         extra = show(named[1].text)
         problem, code = f"unexpected argument {extra}; put quotes around values that contain spaces", Code.INVALID

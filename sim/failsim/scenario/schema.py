@@ -164,7 +164,7 @@ QUORUM = _object(
         "model": _words(Model, "the quorum mode (default: node majority, plus a disk witness for an even node count)"),
         "witness": {**WORD, "description": "the witness: a disk name, or a file share such as '\\\\SERVER\\Witness'"},
         "dynamic": {"type": "boolean", "description": "enables dynamic quorum (default: on in Server 2012 and later)"},
-        "dynamic_witness": {"type": "boolean", "description": "the witness votes only to make the total odd"},
+        "dynamic_witness": {"type": "boolean", "description": "the witness votes only if that makes the total odd"},
         "without_vote": _list(WORD, description="the nodes whose NodeWeight is 0"),
         "lower_priority": {**WORD, "description": "the node that gives up its vote first (LowerQuorumPriorityNodeID)"},
     },
@@ -270,7 +270,7 @@ EXPECT = _object(
     {
         "writes": _map(
             {"anyOf": [*FATES["anyOf"], _object({"fate": FATES, "cause": CAUSES}, required=("fate",))]},
-            "the expected fate (outcome) of each write, by label; a list accepts any of its entries",
+            "the expected fate (outcome) of each write, by label; with a list, any of the listed fates passes",
         ),
         "resources": _map(
             {"anyOf": [WORD, _object({"state": WORD, "node": WORD})]},

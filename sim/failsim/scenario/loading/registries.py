@@ -123,5 +123,5 @@ def healthy(source: Source, plan: ClusterPlan, cluster: Item, registry: dict[str
             groups = cluster.value["groups"].value[resource.group].value["resources"].value[resource.name]
             shown = "missing" if found.found is None else found.found.show()
             value = f"{found.key.hklm}\\{found.value or '(default)'}"
-            problem = f"{quoted(value)} is {shown} on {owner}, where the resource is online; it needs {found.wanted}"
+            problem = f"{quoted(value)} is {shown} on {owner}, where the resource is online; it must be {found.wanted}"
             raise source.fail(groups.value["needs"], problem)

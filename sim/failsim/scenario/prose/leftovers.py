@@ -26,7 +26,7 @@ _RESEMBLES = "looks like a command that makes a change, but the line was not und
 _RETYPE = "correct its spelling and use plain hyphens; if it should not run, put // before it"
 _OUTPUT = "this pasted output is not recognized, so the command above it may have failed"
 _DELETE = "if the command succeeded, delete the output or put // before it"
-_ROLLBACK = "the commands below it may be a rollback plan, but they were analyzed as part of the change"
+_ROLLBACK = "the commands below this line may be a rollback plan, but they were analyzed as part of the change"
 _HEAD_IT = "start a rollback plan with the heading 'Rollback:'; otherwise put // before this line"
 
 _UNDOES = re.compile(
