@@ -97,7 +97,8 @@ def test_a_scenario_that_expects_nothing_shows_nothing(capsys: pytest.CaptureFix
         assert "the scenario has no 'expect:'" in out.splitlines()[-1]
         assert "lost" in out
         assert "✓" not in out
-    assert "so nothing can fail; 1 registry change is lost" in " ".join(called(capsys, "run", str(file), str(file))[1].split())
+    several = " ".join(called(capsys, "run", str(file), str(file))[1].split())
+    assert "so nothing can fail; 1 registry change is lost" in several
 
 
 def test_the_demo_writes_its_scenario_to_begin_with(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:

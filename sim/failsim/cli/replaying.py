@@ -30,7 +30,7 @@ from failsim.scenario.model import Scenario
 @options.verdict_as_json
 @options.history
 @click.option("--shrink", is_flag=True, help="Print the smallest scenario that still shows the same problem.")
-@click.option("--write", metavar="LABEL", help="With --shrink: preserve the outcome of the write with this label or ID.")
+@click.option("--write", metavar="LABEL", help="With --shrink: keep the outcome of the write with this label or ID.")
 @click.option("--out", metavar="FILE", help="With --shrink: write the scenario to FILE, and show its run.")
 @click.option("--verbose", is_flag=True, help="Also show membership and witness events.")
 def replay(
