@@ -233,9 +233,9 @@ def test_a_map_of_several_writes_asks_which() -> None:
     text = (ROOT / "scenarios" / "race-with-failover.yaml").read_text(encoding="utf-8")
     jobs = "  - at: 50s\n    do: reg add HKLM\\SOFTWARE\\Contoso\\Spooler /v Jobs /t REG_DWORD /d 7 /f\n    as: jobs\n"
     drawing = failsim.loss_map(failsim.loads(text.replace("until:", f"{jobs}until:")), "edit")
-    with pytest.raises(ValueError, match="several writes; name write='edit' or write='jobs'"):
+    with pytest.raises(ValueError, match="several writes; pass write='edit' or write='jobs'"):
         drawing.plot(axes())
-    with pytest.raises(ValueError, match="no write 'job'; name write='edit'"):
+    with pytest.raises(ValueError, match="no write 'job'; pass write='edit'"):
         drawing.plot(axes(), write="job")
     assert drawing.plot(ax := axes(), write="jobs") is ax
 

@@ -98,7 +98,7 @@ class Exploration {
       "caption",
       {},
       label ? isolated(label, { class: "label" }) : null,
-      label ? `, by ${what}` : "Anomalies",
+      label ? `, by ${what === "fate" ? "result" : what}` : "Anomalies",
     );
     const titles = this.swept ? ["Result", "Share", "Runs"] : ["Result", "Simplest example", "Timings"];
     const head = element(

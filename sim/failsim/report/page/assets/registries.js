@@ -2,7 +2,7 @@
 // differs from the checkpoint is marked, in colour where it is somebody's write and not just older; what the shown event
 // changed is marked as well; a value's name opens its biography.
 
-const NARROWEST = 92;
+const NARROWEST = 96;
 const WIDEST_NAME = 132;
 const NAME_PADDING = 38;
 const PAGE_OF_ROWS = 300;
@@ -113,13 +113,13 @@ class Registries {
     );
   }
 
-  /** Make the first column as wide as the longest value name. Long names get a line above their data instead. */
+  /** Make the first column as wide as the longest value name. If space is short, names go above their data. */
   _fitNames(table, rows, places) {
     const ink = element("canvas").getContext("2d");
     ink.font = `13px ${getComputedStyle(document.body).fontFamily}`;
     const names = ["Value", ...rows.map((row) => this.data.cells[row][1] ?? "(key)")];
     const width = Math.ceil(Math.max(...names.map((name) => ink.measureText(name).width))) + NAME_PADDING;
-    const stacked = width > WIDEST_NAME;
+    const stacked = width > WIDEST_NAME || places > 3;
     table.classList.toggle("stacked", stacked);
     table.style.setProperty("--name", `${width}px`);
     table.style.setProperty("--places", places);
