@@ -29,7 +29,7 @@ KINDS = {
     "absent": "[Uu]nable to find the specified|was not found|Error opening the file|' not found; |as a hive:",
     "type": "Unsupported registry data type|unknown type",
     "data": "must be followed by a valid|must be a number|invalid binary data"
-    "|REG_MULTI_SZ cannot contain|is out of range for",
+    "|REG_MULTI_SZ (data )?cannot contain|is out of range for",
     "key": "Invalid (system|registry) key|remote machine|is not a key under|is outside HKEY|local computer"
     "|no such node|unknown node|parameter is incorrect|access or create the specified",
     "syntax": "Invalid (syntax|command line|option)|has no switch|more than once|missing (value|argument)"
