@@ -315,3 +315,42 @@ Set-ItemProperty KEY Port $Port"""
 def test_named_blocks_traps_and_arguments_work_as_in_powershell(text, arguments, right):
     verdict = run(text, arguments=arguments)
     assert (port(verdict) if verdict.passed else verdict.passed) == right
+
+
+NAME = "correct the name, or add it to the cluster file"
+FILE = "copy the file to the script's folder"
+ADD = "reg add HKLM\\SOFTWARE\\Contoso\\S /v Port /f /d"
+
+
+@pytest.mark.parametrize(
+    ("file", "text", "remedy"),
+    [
+        ("a.ps1", "Stop-ClusterResource Spoler", NAME),
+        ("a.ps1", "Move-ClusterGroup Print -Node NODE9", NAME),
+        ("a.ps1", "Invoke-Command NODE9 { EDIT }", NAME),
+        ("a.ps1", "Restart-Computer NODE9", NAME),
+        ("a.ps1", "cluster res Spoler /off", NAME),
+        ("a.cmd", "cluster res Spoler /off", NAME),
+        ("a.cmd", "sc \\\\NODE9 stop clussvc", NAME),
+        ("a.cmd", f"psexec \\\\NODE9 {ADD} 1", NAME),
+        ("a.cmd", "shutdown /r /m \\\\NODE9", NAME),
+        ("a.ps1", "reg import port.reg", FILE),
+        ("a.ps1", "Set-ItemProperty KEY Port (Get-Content port.txt)", FILE),
+        ("a.ps1", ".\\other.ps1", FILE),
+        ("a.cmd", "reg import port.reg", FILE),
+        ("a.cmd", "call other.cmd", FILE),
+        ("a.cmd", "powershell -File other.ps1", FILE),
+        ("a.cmd", "copy C:\\Temp\\a.reg b.reg\nreg import b.reg", FILE),
+        ("a.cmd", f"for /f %%p in (port.txt) do {ADD} %%p", FILE),
+        ("a.cmd", f"for /f %%p in (C:\\Temp\\port.txt) do {ADD} %%p", FILE),
+    ],
+)
+def test_an_unknown_name_or_a_missing_file_has_a_fitting_remedy(file, text, remedy):
+    verdict = run(text, file)
+    assert [entry.remedy for entry in verdict.unresolved] == [remedy]
+    assert verdict.passed is None
+
+
+def test_an_unsupported_command_is_still_offered_the_harmless_comment():
+    (entry,) = run("shutdown /a", "a.cmd").unresolved
+    assert "'failsim: harmless' comment" in entry.remedy

@@ -128,7 +128,7 @@ def test_what_a_script_does_not_come_to_is_said(cluster, text, line):
     ("text", "why"),
     [
         ("setup.exe /quiet", "the program 'setup' is not supported"),
-        ("reg ad HKLM\\SOFTWARE\\Contoso\\T /f", "unknown operation 'ad' of reg; did you mean 'add'?"),
+        ("reg ad HKLM\\SOFTWARE\\Contoso\\T /f", "unknown reg operation 'ad'; did you mean 'add'?"),
         ("if exist D:\\old.reg reg import D:\\old.reg", "the existence of D:\\old.reg, which is unknown"),
         ("reg import D:\\changes\\port.reg", "file 'port.reg' not found"),
         ("schtasks /create /tn x /tr change.cmd /sc once /st 23:00", "scheduled tasks"),

@@ -86,7 +86,7 @@ def test_a_replacement_cannot_grow_without_limit():
         ("and so on " * 401, "more than 4,000 characters"),
         ("QUJD" * 251, "a word of more than 1,000"),
         (f"| 2 | {'QUJD' * 251} |", "a word of more than 1,000"),
-        (f'Say "a{" " * 101}b".', "more than 100 blanks"),
+        (f'Say "a{" " * 101}b".', "more than 100 spaces in a row"),
     ],
     ids=["line", "code", "paragraph", "word", "cell", "blanks"],
 )

@@ -350,7 +350,7 @@ reg import C:\\s.reg"""
     assert run.passed_over == ()
     (write,) = run.writes
     assert (write.why[0], write.fate) == (
-        "At 0.01 s an operator set HKLM\\SOFTWARE\\Contoso\\S\\Port to 81 on NODE1.",
+        "At 0.01 s, an operator set HKLM\\SOFTWARE\\Contoso\\S\\Port to 81 on NODE1.",
         "kept",
     )
 

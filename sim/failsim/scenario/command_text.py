@@ -16,6 +16,7 @@ from failsim.scenario.command import Command, Request, Shell
 from failsim.scenario.not_here import INSTEAD
 from failsim.scenario.words import (
     HERE,
+    Code,
     CommandError,
     Files,
     MoreError,
@@ -152,7 +153,8 @@ def _with_nodes(text: str, request: Request, names: Names) -> Request:
             node = names.machine(target.node)
             if node is None:
                 nearest = hint(target.node, (*names.nodes, *names.networks))
-                raise CommandError(f"unknown node {show(target.node)}{nearest}", max(0, text.find(target.node)))
+                offset = max(0, text.find(target.node))
+                raise CommandError(f"unknown node {show(target.node)}{nearest}", offset, Code.UNKNOWN_NAME)
         named[name] = replace(target, node=node)
     return replace(request, **named) if named else request
 

@@ -13,6 +13,7 @@ import re
 from collections.abc import Sequence
 
 from failsim.shells.disks import Content, Disks, Written
+from failsim.shells.reasons import not_supplied
 from failsim.shells.surroundings import Surroundings
 
 TOOLS = ("copy", "move", "ren", "rename", "del", "erase", "xcopy", "robocopy")
@@ -59,7 +60,7 @@ def copied(
         if not files and around.has(source, disks, node) is False:
             return None
         if not files and set("*?").isdisjoint(name):
-            files = {name: Written("", f"depends on the file {source}, which is not in the script's folder")}
+            files = {name: Written("", not_supplied(source))}
     into = folder or target.endswith(("\\", "/", ":", ".")) or bool(ntpath.splitext(name)[1] and not _ending(target))
     for inner, content in files.items():
         disks = disks.having(f"{target}\\{inner}" if into else target, there or node, content)

@@ -23,7 +23,7 @@ from failsim.shells.choosing import shell_for
 from failsim.shells.copying import TOOLS
 from failsim.shells.disks import RunFile
 from failsim.shells.machine import Answer, Ask, End, Enter, Look, Note, PassOver, Pause, Say
-from failsim.shells.reasons import MISSING_FILE, NEEDS_EDIT, code_of, remedy_of
+from failsim.shells.reasons import FILE_NOT_FOUND, MISSING_FILE, NEEDS_EDIT, code_of, remedy_of
 from failsim.shells.starting import start
 from failsim.shells.surroundings import Surroundings, SyntaxProblem
 from msgspec import Struct
@@ -87,7 +87,8 @@ def follows(shell: str, text: str, around: Surroundings) -> bool:
     not_run = (ask for ask in told if isinstance(ask, PassOver))
     left = next((ask for ask in not_run if (ask.code or code_of(ask.why)) != MISSING_FILE), None)
     if left is not None and _program(left.text) in STARTERS:
-        fix = f"; {left.remedy or remedy_of(left.why)}" if (left.code or code_of(left.why)) == NEEDS_EDIT else ""
+        has_fix = (left.code or code_of(left.why)) in (NEEDS_EDIT, FILE_NOT_FOUND)
+        fix = f"; {left.remedy or remedy_of(left.why)}" if has_fix else ""
         raise CommandError(left.why + fix, max(0, text.find(left.text)))
     carries = _KEEPS.search(text) is not None or any(
         _program(line) in TOOLS for line in text.splitlines() if line.strip()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from failsim.history.account import STOPPED
+from failsim.scenario.words import Code, CommandError
 
 MISSING_FILE = "missing-file"
 """The code of a reason: nobody knows whether a file exists."""
@@ -12,12 +13,18 @@ MARK_HARMLESS = (
 )
 """The remedy for a command that no other option settles."""
 
-DESCRIBE_INPUT = "check that its target is listed in the cluster file or passed as an argument after '--'"
+DESCRIBE_INPUT = "check that the command's target is listed in the cluster file or passed as an argument after '--'"
 """The remedy for a command that had nothing to work on."""
 
 
 SUPPLY_FILE = "copy the file to the script's folder"
 """The remedy for a file that the script reads."""
+
+FILE_NOT_FOUND = "file-not-found"
+"""The code of a reason: a command needs a file that is not on its node."""
+
+CORRECT_NAME = "correct the name, or add it to the cluster file"
+"""The remedy for a node, a group or a resource that the cluster does not have."""
 
 NEEDS_EDIT = "needs-edit"
 """The code of a reason whose remedy is an edit to the script."""
@@ -42,7 +49,7 @@ def stopped(why: str) -> Reason:
     """The reason for a command that does not run because the script has met an error, or has given up."""
     return Reason(
         why,
-        "fix the earlier problem; the script may need --on NODE, arguments after '--' or a fuller cluster file",
+        "fix the earlier problem; the script may need --on NODE, arguments after '--' or a more complete cluster file",
         STOPPED,
     )
 
@@ -55,6 +62,18 @@ def needs_edit(why: str, fix: str) -> Reason:
 def may_not_exist(path: str) -> Reason:
     """The reason for a command that depends on whether a file exists."""
     return Reason(f"depends on the existence of {path}, which is unknown", SUPPLY_FILE, MISSING_FILE)
+
+
+def not_supplied(path: str) -> Reason:
+    """The reason for a command that depends on the contents of a file that may exist only on the server."""
+    return Reason(f"depends on the file {path}, which is not in the script's folder", SUPPLY_FILE)
+
+
+def rejected(error: CommandError) -> str:
+    """The reason for a command that could not be parsed, with the remedy that fits the error's code."""
+    if error.code in (Code.UNKNOWN_NAME, Code.CORE_OBJECT):
+        return Reason(error.problem, CORRECT_NAME)
+    return error.problem
 
 
 def prefixed(prefix: str, why: str) -> str:

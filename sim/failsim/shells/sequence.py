@@ -39,6 +39,7 @@ from failsim.scenario.words import Names, find
 from failsim.shells.disks import Disks
 from failsim.shells.exposure import exposure, next_look
 from failsim.shells.machine import Answer, Ask, End, Enter, Look, Machine, Note, PassOver, Pause, Say
+from failsim.shells.reasons import CORRECT_NAME, Reason
 from failsim.shells.starting import start
 from failsim.shells.surroundings import Surroundings
 from msgspec import Struct
@@ -413,7 +414,8 @@ def _in_sessions(found: Iterable[Step], text: str, names: Names) -> Iterator[Ste
             node = find(opens["nodes"].partition(".")[0], names.nodes)
             there = (node or opens["nodes"],)
             if node is None:
-                yield Left(each.line, typed, "failsim cannot determine which node this session connects to")
+                why = Reason("failsim cannot determine which node this session connects to", CORRECT_NAME)
+                yield Left(each.line, typed, why)
             until = next((line for line in exits if line > each.line), text.count("\n") + 2)
         elif isinstance(each, Guess):
             yield replace(each, places=(there, *each.places)) if there and each.line < until else each

@@ -15,6 +15,7 @@ from failsim.scenario.words import CommandError, Files, Names, show
 from failsim.shells.described import HIDDEN_DATA, Described
 from failsim.shells.disks import Beside, Content, Disks, Written, bytes_of
 from failsim.shells.inputs import Inputs
+from failsim.shells.reasons import CORRECT_NAME, FILE_NOT_FOUND, SUPPLY_FILE, Reason, prefixed
 from failsim.shells.windows import FOLDER, has_file
 from failsim.text import WESTERN
 from msgspec import Struct
@@ -65,7 +66,7 @@ class Surroundings(Struct, frozen=True):
         def reg(name: str) -> RegFile | None:
             content = self.held(name, disks, node)
             if isinstance(content, Written) and content.unknown:
-                raise CommandError(f"the content of {show(name)} {content.unknown}")
+                raise CommandError(prefixed(f"the content of {show(name)}", content.unknown))
             text = bytes_of(content)
             try:
                 return None if text is None else import_reg(text, code_page=self.code_page)
@@ -164,16 +165,19 @@ class Surroundings(Struct, frozen=True):
             return ""
         other = disks.elsewhere(path, node)
         if other:
-            return f"{show(path)} was written on {other} and is not on {node}; copy it there first"
+            why = f"{show(path)} was written on {other} and is not on {node}"
+            return Reason(why, f"copy the file to {node} before this command", FILE_NOT_FOUND)
         if disks.known(path, node) is not None:
-            return f"{show(path)} was deleted by an earlier command"
-        return f"file {show(PureWindowsPath(path).name)} not found; copy it to the script's folder"
+            why = f"{show(path)} was deleted by an earlier command"
+            return Reason(why, "delete the file after this command, not before it", FILE_NOT_FOUND)
+        return Reason(f"file {show(PureWindowsPath(path).name)} not found", SUPPLY_FILE, FILE_NOT_FOUND)
 
     def astray(self, machine: str) -> str:
         """Why a name leads to no node."""
         if self.names.machine(machine) is None:
-            return f"{show(machine)} is not a node or a network name of this cluster"
-        return f"{show(machine)} is unreachable because its Network Name resource is not online"
+            return Reason(f"{show(machine)} is not a node or a network name of this cluster", CORRECT_NAME)
+        why = f"{show(machine)} is unreachable because its Network Name resource is not online"
+        return Reason(why, "use the name of a node, or bring that resource online first")
 
     def data(self, name: str) -> bytes | None:
         """The bytes of a file that lies beside the script, by whatever path it is named."""

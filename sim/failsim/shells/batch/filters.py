@@ -11,6 +11,7 @@ from collections.abc import Callable
 from failsim.patterns import PatternLimitError, compiled
 from failsim.shells.batch import doubt, marks
 from failsim.shells.batch.state import Shell
+from failsim.shells.reasons import not_supplied
 
 Filter = Callable[[Shell, "list[str]"], "tuple[int, str]"]
 
@@ -33,7 +34,7 @@ def missing(shell: Shell, file: str) -> str:
     """What stands in a file that is not beside the script: nothing, where it cannot be anywhere else."""
     file = marks.plain(file)
     there = shell.surroundings.has(file, shell.disks, shell.node)
-    return "" if there is False else shell.unknown(f"depends on the file {file}, which is not in the script's folder")
+    return "" if there is False else shell.unknown(not_supplied(file))
 
 
 def _find(shell: Shell, words: list[str]) -> tuple[int, str]:

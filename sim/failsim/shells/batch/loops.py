@@ -14,6 +14,7 @@ from failsim.shells.batch.filters import missing
 from failsim.shells.batch.parsing import For
 from failsim.shells.batch.state import Count, Letters, Shell, no_rounds, words_of
 from failsim.shells.machine import Ask
+from failsim.shells.reasons import SUPPLY_FILE, Reason
 
 _OTHER = r"\s+(?=(?:tokens|skip|eol|usebackq|delims)\b)"
 
@@ -76,6 +77,9 @@ def _over_lines(shell: Shell, loop: For, letters: Letters, over: str) -> None:
         texts = [
             missing(shell, name) if text is None else text for name, text in zip(words_of(over), contents, strict=True)
         ]
+        if None in contents and not any(texts):
+            absent = marks.plain(words_of(over)[contents.index(None)]).strip('"')
+            shell.miss(Reason(f"input file {absent} not found", SUPPLY_FILE), loop.body)
         over_text(shell, loop, "\n".join(texts), letters)
 
 

@@ -45,7 +45,7 @@ from failsim.shells.batch.filters import FILTERS
 from failsim.shells.batch.state import CONSOLE, Shell, Told
 from failsim.shells.copying import TOOLS, carried
 from failsim.shells.machine import Ask, Look, Pause
-from failsim.shells.reasons import Reason, needs_edit
+from failsim.shells.reasons import CORRECT_NAME, Reason, needs_edit, rejected
 from failsim.shells.restarts import BOOT
 from failsim.shells.windows import BITS_32, has_users_key
 from msgspec.structs import replace
@@ -63,7 +63,8 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
     tool = tool_of(words[0]).removesuffix(".com")
     path = marks.plain(shell.look("path") or "")
     if tool in PROGRAMS and "\\" not in words[0].text and "system32" not in path.lower():
-        why = needs_edit(f"{tool} is not found because the script sets PATH to '{path}'", "rename that variable")
+        fix = "use a variable name other than PATH"
+        why = needs_edit(f"{tool} is not found because the script sets PATH to '{path}'", fix)
         return shell.pass_over(line, text, why, 1)
     if tool == "sc" and words[-1].text.lower() == "cluster service":
         why = needs_edit("sc does not accept the display name 'Cluster Service'", "use the service name, clussvc")
@@ -89,7 +90,9 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
     _look(shell, tool)
     if _is_allowed(shell, marked):
         return None
-    return shell.pass_over(line, text, _unsupported(text, f"the program '{tool}' is not supported"))
+    is_script = tool.endswith((".bat", ".cmd", ".ps1"))
+    missing = shell.surroundings.missing(words[0].text, shell.disks, shell.node) if is_script else ""
+    return shell.pass_over(line, text, missing or _unsupported(text, f"the program '{tool}' is not supported"))
 
 
 def carry(shell: Shell, tool: str, words: list[str]) -> None:
@@ -174,7 +177,7 @@ def _known(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
             return None
         # What is right and not modelled would succeed.
         succeeds = error.code in (Code.NOT_MODELLED, Code.OTHER_HIVE)
-        return shell.pass_over(line, text, error.problem, int(not succeeds))
+        return shell.pass_over(line, text, rejected(error), int(not succeeds))
     if isinstance(command.request, ImportFile | RestoreKey | ExportKey | SaveKey):
         request = replace(command.request, file=shell.disks.whole(command.request.file))
         command = replace(command, request=request)
@@ -357,7 +360,8 @@ def _shutdown(shell: Shell, text: str, words: list[Word], line: int) -> Ask | No
         return shell.pass_over(line, text, "canceling a shutdown with /a is not supported")
     node = _node(shell, next((word.text[2:] for word in words if word.text.startswith("\\\\")), shell.node))
     if node is None:
-        return shell.pass_over(line, text, "the computer named by /m is not a node of this cluster")
+        why = Reason("the computer named by /m is not a node of this cluster", CORRECT_NAME)
+        return shell.pass_over(line, text, why)
     if not {"/r", "/g", "/s", "/p"} & set(options):
         return None
     restarts = not {"/r", "/g"}.isdisjoint(options)

@@ -37,7 +37,7 @@ from failsim.shells.batch.state import (
     words_of,
 )
 from failsim.shells.machine import NOT_THERE, Answer, Ask, End, Enter, Look, Note, PassOver, Say, nested
-from failsim.shells.reasons import SUPPLY_FILE, Reason
+from failsim.shells.reasons import SUPPLY_FILE, Reason, prefixed
 from msgspec.structs import replace
 
 MOST_STEPS = 100_000
@@ -111,7 +111,7 @@ class Batch(Shell):
         self.asks += 1
         if self.asks > MOST_ASKS:
             self.asks = 0  # what is left to be said is asked as well
-            return self.cut_off(1, f"the script did not finish within {MOST_ASKS:,} commands and waits")
+            return self.cut_off(1, f"the script did not finish within {MOST_ASKS:,} steps (commands and waits)")
         try:
             for _ in range(MOST_STEPS):
                 if self.waiting:
@@ -340,9 +340,8 @@ class Batch(Shell):
             else:
                 where = f"file {target}"
                 if each.handle and (why := self._unopened(marked)):
-                    doubt.leave_out(
-                        self, self.unknown(f"depends on the output file '{target}', which cmd cannot open: {why}"), node
-                    )
+                    reason = prefixed(f"depends on the output file '{target}', which cmd cannot open because", why)
+                    doubt.leave_out(self, self.unknown(reason), node)
                     return False
             if each.handle == 0:
                 self.read = "" if where == NUL else self.content(target)
@@ -360,8 +359,9 @@ class Batch(Shell):
     def _unopened(self, name: str) -> str:
         """Why output cannot go into a file, so that its command does not run; empty: it can."""
         if f"file {marks.plain(name)}".lower() in (self.out.lower(), self.errors.lower()):
-            return "it is already open; use 2>&1 to send output and errors to one file"
-        return "the file name is invalid" if not name.strip('"') or _NO_FILE.search(marks.plain(name)) else ""
+            return Reason("it is already open", "use 2>&1 to send output and errors to one file")
+        invalid = not name.strip('"') or _NO_FILE.search(marks.plain(name))
+        return Reason("the file name is invalid", "correct the file name") if invalid else ""
 
     def _pipe_on(self, inner: tuple[Node, ...], letters: Letters, before: Restore | None) -> None:
         """Run the first of what a pipe joins, with what the one before it has said."""

@@ -58,7 +58,7 @@ from failsim.shells.powershell.values import (
     each,
     text_of,
 )
-from failsim.shells.reasons import Reason, needs_edit, prefixed
+from failsim.shells.reasons import Reason, needs_edit, prefixed, rejected
 from msgspec.structs import replace
 
 SPACE = "Microsoft.FailoverClusters.PowerShell"
@@ -336,7 +336,7 @@ def change(shell: Shell, stage: Stage, given: dict[str, Any], *, writes: bool = 
     try:
         request = _request(stage.does, given, shell.surroundings.names)
     except CommandError as error:
-        pass_over(shell, stage.call.text, error.problem, stage.call.line)
+        pass_over(shell, stage.call.text, rejected(error), stage.call.line)
         shell.complain(_failure("ClusterObjectNotFound", f"{stage.does}: {error.problem}"), stage.action, shown=True)
         return
     enter(shell, stage, _command(text, request, given), writes=writes)
@@ -485,7 +485,7 @@ def set_property(shell: Shell, of: Thing, name: str, value: Any, text: str) -> N
         else:
             request = requests.assigned(subject.text if kind == "ClusterNode" else None, known, word, names)
     except CommandError as error:
-        shell.pass_over(shell.line(), text, error.problem)
+        shell.pass_over(shell.line(), text, rejected(error))
         return
     if of.has(known):
         of.put(known, value)

@@ -288,7 +288,7 @@ def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> No
         evidence.execute(point)
     for block in (each for each in given if isinstance(each, Block) and of in ([], None)):
         shell.evidence_of(block.code.whole.source).miss(
-            block.code.whole.points, "it runs for each item of an empty collection"
+            block.code.whole.points, "the collection is empty, so the script block never runs"
         )
 
 

@@ -97,10 +97,12 @@ def opened(shell: Shell, name: str, given: list[Any]) -> Thing:
     words = [text_of(each_one).lower() for each_one in given]
     elsewhere = name.lower() == "openremotebasekey"
     if name.lower() not in ("openremotebasekey", "openbasekey") or words[:1] != ["localmachine"]:
-        raise Trouble("MethodNotFound", f"{name}() is not supported with these arguments.")
+        why = f"method {name}() is not supported with these arguments"
+        raise Trouble("MethodNotFound", f"{name}() is not supported with these arguments.", why=why)
     node = node_of(shell, words[1]) if elsewhere and len(words) > 1 else None
     if elsewhere and node is None:
-        raise Trouble("IOException", "The network path was not found.", "System.IO.IOException")
+        why = shell.surroundings.astray(text_of(given[1])) if len(given) > 1 else ""
+        raise Trouble("IOException", "The network path was not found.", "System.IO.IOException", why)
     return members.base_key(node, WOW if "registry32" in words else NATIVE)
 
 

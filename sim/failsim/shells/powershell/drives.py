@@ -149,7 +149,7 @@ def _change_file(shell: Shell, stage: Stage, path: str) -> None:
         members = (("Name", path.rpartition("\\")[2]), ("FullName", path))
         shell.write([Thing("System.IO.FileInfo", members, path)], stage.out)
     elif _hands_on(stage):
-        shell.write([Unknown(f"depends on the file {path}, which is unknown")], stage.out)
+        shell.write([Unknown(f"depends on the properties of {path}, which are unknown")], stage.out)
 
 
 def _unresolved(shell: Shell, stage: Stage, unknown: Unknown) -> None:

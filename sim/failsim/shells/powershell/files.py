@@ -29,7 +29,7 @@ from failsim.shells.powershell.values import (
     each,
     text_of,
 )
-from failsim.shells.reasons import may_not_exist
+from failsim.shells.reasons import may_not_exist, not_supplied
 
 _CONTENT = "Path LiteralPath Value Encoding Credential"
 CMDLETS = (
@@ -64,7 +64,7 @@ def read(shell: Shell, stage: Stage, name: str) -> Any:
     """The text of a file that a cmdlet reads; Unknown: nobody knows it here; None: it complains, as it is not there."""
     found = text(shell, name)
     if found is None and not shell.disks.is_gone(name, shell.here):
-        return Unknown(f"depends on the file {name}, which is not in the script's folder")
+        return Unknown(not_supplied(name))
     if found is None:
         said = f"Cannot find path '{name}' because it does not exist."
         shell.complain(
@@ -142,7 +142,7 @@ def static(shell: Shell, name: str, given: list[Any]) -> Any:
     if name == "exists":
         return exists(shell, path)
     if name.startswith(("get", "enumerate", "readallbytes")):
-        return Unknown(f"depends on {path or 'a folder'}, which is unknown")
+        return Unknown(f"depends on the contents or properties of {path or 'a folder'}, which are unknown")
     if name == "createdirectory":
         keep(shell, path)
         return Unknown(f"depends on the folder {path}, which is not simulated")
@@ -151,7 +151,7 @@ def static(shell: Shell, name: str, given: list[Any]) -> Any:
         if found is None and shell.disks.is_gone(path, shell.here):
             raise Trouble("FileNotFoundException", f"Could not find file '{path}'.", "System.IO.FileNotFoundException")
         if found is None:
-            return Unknown(f"depends on the file {path}, which is not in the script's folder")
+            return Unknown(not_supplied(path))
         return Array(found.splitlines()) if name == "readalllines" and type(found) is not Unknown else found
     if name == "delete":
         shell.disks = removed(path, shell.disks, shell.here)
@@ -166,7 +166,8 @@ def static(shell: Shell, name: str, given: list[Any]) -> Any:
         before = disks.text_of(held) or disks.Written("")
         shell.disks = shell.disks.having(path, shell.here, disks.Written(before.text + lines, before.unknown))
     else:
-        raise Trouble("MethodNotFound", f"File method {name}() is not supported with these arguments.")
+        why = f"file method {name}() is not supported with these arguments"
+        raise Trouble("MethodNotFound", f"File method {name}() is not supported with these arguments.", why=why)
     return NOTHING
 
 

@@ -32,7 +32,7 @@ from failsim.shells.powershell.binding import arguments, bind, cmdlet
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Thing, Unclear, Unknown, convert, each, text_of
-from failsim.shells.reasons import Reason, needs_edit, prefixed
+from failsim.shells.reasons import Reason, needs_edit, prefixed, rejected
 
 _CMDLET = re.compile(r"(?:\w+\\)?[A-Za-z]+-\w+")
 """How a cmdlet or a function is called, and hardly a program."""
@@ -100,7 +100,7 @@ def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
             if not side_effects.is_query(tool, given[1:]):
                 shell.status = 1
                 shell.fault()
-                pass_over(shell, line, f"cannot analyze this command: {error.problem}", stage.call.line)
+                pass_over(shell, line, prefixed("cannot analyze this command:", rejected(error)), stage.call.line)
                 return
     if command is not None and not isinstance(command.request, _FOUND):
         _enter(shell, stage, command)

@@ -82,7 +82,7 @@ class Running(Shell):
         self.answer, self.wanted = answer, None
         self.asks += 1
         if self.asks > MOST_ASKS and not self.over.accounted:
-            self._give_up(f"the script did not finish within {MOST_ASKS:,} commands and waits")
+            self._give_up(f"the script did not finish within {MOST_ASKS:,} steps (commands and waits)")
         steps = 0
         while self.wanted is None:
             if not self.frames:
@@ -132,7 +132,8 @@ class Running(Shell):
 
     def _give_up(self, why: str) -> None:
         """The script exceeds a limit of the interpreter, so what it does in the end is not known."""
-        self.notes = (Note(Entry(Status.UNRESOLVED, self.location(), "the script", why, "add a limit to its loops")),)
+        remedy = "make sure that every loop in the script ends"
+        self.notes = (Note(Entry(Status.UNRESOLVED, self.location(), "the script", why, remedy)),)
         self._end(1, why)
 
     def _end(self, status: int, why: str = "", line: int = 0, script: Run | None = None) -> None:

@@ -13,8 +13,12 @@ from failsim.shells.powershell.binding import arguments
 from failsim.shells.powershell.frames import Stage
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Table, Thing, Unknown, collected, each, text_of
+from failsim.shells.reasons import Reason
 
-_LAYOUT = "depends on how PowerShell formats an object as text, which is not simulated; use a property instead"
+_LAYOUT = Reason(
+    "depends on how PowerShell formats an object as text, which is not simulated",
+    "test a property of the object, such as .State, instead of its text",
+)
 
 
 def shown(item: Any) -> Any:

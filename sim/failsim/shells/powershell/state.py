@@ -567,7 +567,7 @@ class Shell:
         if plain in scope.kinds and value is not NOTHING:
             value = converted(scope.kinds[plain], value)
         mixed = scope is scope.root and _mixes(scope, plain, is_global=bool(colon) and space == "global")
-        scope.variables[plain] = Unknown(_MIXED.format(plain)) if mixed else value
+        scope.variables[plain] = Unknown(_mixed(plain)) if mixed else value
         return value
 
     # --- calls
@@ -633,7 +633,10 @@ def _is_loop(opened: tuple[Any, ...], label: str | None) -> bool:
     return bool(opened[0] == "loop" and label in (None, opened[4][0]))
 
 
-_MIXED = "depends on how the script is started, because it sets both ${0} and $global:{0}; use $script:{0} for both"
+def _mixed(name: str) -> Reason:
+    """The reason for a variable that is set both with and without the global scope."""
+    why = f"depends on how the script is started, because it sets both ${name} and $global:{name}"
+    return Reason(why, f"use $script:{name} in both places")
 
 
 def _mixes(root: Scope, name: str, *, is_global: bool) -> bool:

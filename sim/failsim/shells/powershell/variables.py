@@ -57,9 +57,8 @@ def _add_member(shell: Shell, stage: Stage, item: Any) -> None:
     more = kind if isinstance(kind, Table) else stage.given.get("NotePropertyMembers")
     if isinstance(kind, str) and kind.lower() != "noteproperty":
         short = "Value" not in stage.given  # `Add-Member NAME VALUE`
-        name, value = (
-            (kind, name) if short else (name, Unknown(f"depends on a member of type {kind}, which is not supported"))
-        )
+        unsupported = Unknown(f"depends on Add-Member -MemberType {kind}, which is not supported")
+        name, value = (kind, name) if short else (name, unsupported)
     if type(name) is Unknown or type(more) is Unknown or "*" in stage.given or not isinstance(to, Thing | Unknown):
         raise Trouble("NotFollowed", "Add-Member is not supported with these arguments")
     if isinstance(to, Thing):
