@@ -542,7 +542,7 @@ function coloursOf(node) {
 /** The first text that fits whole. A label is never cut off; the tooltip always has the full text. */
 const fitting = (ink, texts, room) => texts.find((text) => ink.measureText(text).width <= room);
 
-/** Short names for a command, longest first: `reg add`, `cluster resource /offline`, `/offline`. */
+/** Short names for a command, longest first, such as `cluster resource /offline` and `/offline`. */
 function commandNames(command) {
   const [program, ...rest] = command.replace(/^[^\s:]+: /, "").split(" ");
   const name = /^[a-z]+$/.test(rest[0] ?? "") ? `${program} ${rest[0]}` : program;
