@@ -52,7 +52,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption(
         "--failsim-update",
         action="store_true",
-        help="Update the golden verdicts (saved results) of passing scenarios instead of comparing with them.",
+        help="Save the results of passing scenarios as their expected output, instead of comparing with it.",
     )
     group.addoption(
         "--failsim-check",
@@ -62,7 +62,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini(
         "failsim_scenarios", "Scenario files, as globs or folders relative to the rootdir.", type="args", default=[]
     )
-    parser.addini("failsim_verdicts", "Folder for golden verdicts (saved results).", default="reports/verdicts")
+    parser.addini("failsim_verdicts", "Folder for the saved results that --failsim-update writes.", default="reports/verdicts")
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -65,7 +65,7 @@ class Check(check.Check, frozen=True, kw_only=True):
         """Draw the share of schedules in which each write has each fate. These are counts, not probabilities."""
         from failsim.report.figures import outcome_shares  # noqa: PLC0415 - matplotlib, for those who draw
 
-        return outcome_shares(_counted(self.to_json()), ax, unit="schedule", title=self.scenario.title)
+        return outcome_shares(_counted(self.to_json()), ax, unit="timing", title=self.scenario.title)
 
     def __repr__(self) -> str:
         count = _many(self.schedules, "schedule")

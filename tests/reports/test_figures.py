@@ -193,7 +193,7 @@ def test_a_check_draws_itself_without_intervals() -> None:
     bars = {label.get_text(): bar for label, bar in zip(ax.get_yticklabels(), ax.patches, strict=True)}
     assert {fate: round(bar.get_width() / 100 * checked.schedules) for fate, bar in bars.items()} == found
     assert not ax.lines
-    assert ax.get_xlabel() == "share of schedules (%)"
+    assert ax.get_xlabel() == "share of timings (%)"
 
 
 def test_a_loss_map_draws_itself() -> None:
@@ -359,3 +359,9 @@ def test_a_figure_looks_as_the_committed_image(name: str, tmp_path: Path) -> Non
     found.write_bytes(png)
     differs = compare_images(str(committed), str(found), tol=6)
     assert differs is None, f"{differs}; look at it, then FAILSIM_UPDATE_IMAGES=1 takes the new one"
+
+
+def test_a_timeline_without_words_has_no_text() -> None:
+    ax = figures.draw_timeline(timeline(failsim.run(scenario("offline-edit"))), axes(), words=False)
+    assert (list(ax.texts), ax.get_title(), ax.get_xlabel(), ax.get_legend()) == ([], "", "", None)
+    assert ax.patches

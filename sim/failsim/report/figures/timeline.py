@@ -152,8 +152,8 @@ class _Layout:
         return None
 
 
-def draw_timeline(data: Timeline, ax: Axes, *, linear: bool = False) -> Axes:
-    """Draw the data into the axes."""
+def draw_timeline(data: Timeline, ax: Axes, *, linear: bool = False, words: bool = True) -> Axes:
+    """Draw the data into the axes. If `words` is false, omit all text."""
     layout = _Layout(data)
     _scale_time(data, ax, linear=linear)
     ax.set_ylim(layout.height + 0.1, 0)
@@ -167,9 +167,14 @@ def draw_timeline(data: Timeline, ax: Axes, *, linear: bool = False) -> Axes:
             for row in (layout.rows[each[0], str(each[1])] for each in data.checkpoints):
                 ax.plot(mark.at / 1e6, row - 0.55, "x", color=VERMILLION, markersize=3.5, zorder=6)
                 break
-    _draw_commands(data, ax)
-    _draw_legend(data, ax)
-    ax.set_title(wrapped(data.title, 78), pad=8)
+    if words:
+        _draw_commands(data, ax)
+        _draw_legend(data, ax)
+        ax.set_title(wrapped(data.title, 78), pad=8)
+    else:
+        for text in list(ax.texts):
+            text.remove()
+        ax.set(xlabel="", xticks=[])
     return ax
 
 

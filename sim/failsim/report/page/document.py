@@ -162,7 +162,7 @@ def filled(body: str, script: str, **parts: str) -> str:
 def asset(name: str) -> str:
     """A file of `assets/`."""
     text = files("failsim.report.page").joinpath("assets", name).read_text(encoding="ascii")
-    assert "</script" not in text or name.endswith(".html"), f"{name} would end the element it stands in"
+    assert "</script" not in text or name.endswith(".html"), f"{name} must not contain '</script'"
     return text
 
 
