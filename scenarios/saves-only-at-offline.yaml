@@ -1,4 +1,4 @@
-scenario: If checkpoints are saved only when a resource goes offline, a crash leaves a change behind
+scenario: If checkpoints are saved only when a resource goes offline, a change made before a crash never reaches the other node
 about: >
   In this scenario, the checkpoint engine saves when the resource goes offline but does not monitor the key, which the
   protocol allows (MS-CMRP 3.1.4.3.1.21: MAY, SHOULD). A planned move saves the first change. The second change is

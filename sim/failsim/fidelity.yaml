@@ -65,7 +65,7 @@ chapters:
           - scenarios/saved-at-offline.yaml
           - scenarios/saves-on-change.yaml
       - id: no-save-at-offline
-        statement: 'In Windows Server 2008 and later, taking a resource offline saves nothing. A change that raised no notification stays unsaved.'
+        statement: 'In Windows Server 2008 and later, taking a resource offline saves nothing. A change that the cluster did not detect is not saved.'
         source: ['fact 178', 'fact 176', 'fact 150']
         strength: assumed
         code: [failsim.checkpoint.obligations.MONITORING]

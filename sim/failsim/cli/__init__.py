@@ -23,7 +23,7 @@ GROUPS = {
         "runbook": ("rehearsing", "Check whether a script's registry changes survive a failover"),
     },
     "Get started": {
-        "demo": ("demonstrating", "Show how a registry change gets lost, and how to fix it"),
+        "demo": ("demonstrating", "Show how a registry change gets lost, and how to keep it"),
         "examples": ("examples", "List or copy the example scenarios and scripts"),
     },
     "Work with a real cluster": {
@@ -36,7 +36,7 @@ GROUPS = {
         "run": ("running", "Run scenarios and show what happens to each registry change"),
         "check": ("exploring", "Check a scenario against every possible timing"),
         "sweep": ("exploring", "Run a scenario with many random timings and count the outcomes"),
-        "blame": ("exploring", "Find the smallest change that prevents each loss"),
+        "blame": ("exploring", "Find the smallest fix for each lost change"),
         "replay": ("replaying", "Repeat a run exactly from its replay token"),
         "live": ("live", "Run a scenario with real processes and files (Linux only)"),
     },
@@ -144,5 +144,5 @@ def main() -> None:
 
     A cluster keeps saved copies (checkpoints) of some registry keys and restores them when a resource comes online,
     which can silently revert your change. failsim simulates this and reports which changes are lost, why, and how to
-    fix it. It never connects to a real cluster.
+    keep them. It never connects to a real cluster.
     """

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from importlib.resources import files
+from pathlib import Path
 
 import click
 from failsim.cli.ending import fail
@@ -14,6 +16,7 @@ from failsim.clusters.model import ClusterError
 from failsim.report.audit import show_audit
 from failsim.report.page.audit import audit_page
 from failsim.report.terminal import console
+from failsim.scenario.misplaced import SCENARIO_SUFFIXES, argument
 
 
 @click.command(
@@ -35,8 +38,14 @@ def audit(cluster: str, page: str | None, as_json: bool) -> int:
 
     Exit code 0 means no findings. Exit code 1 means that a change will be reverted, or that a checkpointed key is
     missing. Exit code 3 means that the result is inconclusive (a node was not read, or two exports of one node
-    disagree), or that there are only other findings, which may be intentional.
+    disagree), or that all findings are of a kind that may be intentional: differs, unprotected, shared or unsettled.
     """
+    if Path(cluster).suffix.lower() in SCENARIO_SUFFIXES and not os.path.isdir(cluster):
+        typed = argument(cluster)
+        fail(
+            f"{cluster}: audit needs a folder collected from a real cluster (see 'failsim collector'); "
+            f"for a YAML file, use 'failsim run {typed}' or 'failsim runbook SCRIPT --cluster {typed}'"
+        )
     try:
         found = run_audit(cluster)
     except ClusterError as error:

@@ -30,7 +30,7 @@ from failsim.report.terminal import console
 @click.option("--scenario", metavar="FILE", help="Save the demo's scenario to FILE as a starting point.")
 @click.option("--pause", is_flag=True, help="Wait for a key before showing the fix (only in a terminal).")
 def demo(page: str, scenario: str | None, pause: bool) -> int:
-    """Show how a registry change gets lost, and how to fix it. No input files are needed."""
+    """Show how a registry change gets lost, and how to keep it. No input files are needed."""
     if scenario is not None:
         if Path(scenario).exists():
             fail(f"{scenario}: file already exists; choose another name")

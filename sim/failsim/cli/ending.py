@@ -30,14 +30,19 @@ PIPE_CLOSED = 128 + 13
 class Ending(click.Group):
     """A wrong call is one line and status 2, like every other wrong input."""
 
-    def main(self, *args: Any, **kwargs: Any) -> NoReturn:
+    def main(self, args: Sequence[str] | None = None, *rest: Any, **kwargs: Any) -> NoReturn:
         kwargs["standalone_mode"] = False
+        given = list(sys.argv[1:] if args is None else args)
+        end = given.index("--") if "--" in given else len(given)
+        given[:end] = ["--help" if word in ("/?", "-?") else word for word in given[:end]]
+        if args is None:  # click reads sys.argv itself, and expands its wildcards on Windows
+            sys.argv[1:] = given
         for name in ("stdout", "stderr"):  # closed by whoever started us: there is nobody to tell anything
             if getattr(sys, name) is None:
                 setattr(sys, name, open(os.devnull, "w", encoding="utf-8"))  # noqa: SIM115 - as long as the process
         try:
             with protecting(), _ending_at_closed_pipe():
-                status = super().main(*args, **kwargs)
+                status = super().main(None if args is None else given, *rest, **kwargs)
                 sys.stdout.flush()
         except OverwriteError as error:
             fail(str(error))
@@ -47,7 +52,7 @@ class Ending(click.Group):
         except click.ClickException as error:
             context = getattr(error, "ctx", None)
             called = "failsim" if context is None else context.command_path
-            message = error.format_message().rstrip(".")
+            message = _usage_message(error, given[:end])
             fail(f"failsim: {message}{' See' if message.endswith('?') else '; see'} '{called} --help'")
         except click.Abort:
             _interrupted(INTERRUPTED)
@@ -66,6 +71,23 @@ class Ending(click.Group):
         # Before click sees them: it would write an empty line for Ctrl-C, and exit with 1 for a closed pipe.
         with ending_with(INTERRUPTED), _ending_at_closed_pipe():
             return super().invoke(ctx)
+
+
+def meant_option(word: str, ctx: click.Context) -> str | None:
+    """The option that a word in PowerShell style names: `--any-owner` for `-AnyOwner`."""
+    names = (name for each in ctx.command.get_params(ctx) for name in each.opts if name.startswith("--"))
+    typed = word.replace(":", "=").partition("=")[0].replace("-", "").lower()
+    single_dash = word.startswith("-") and not word.startswith("--")
+    return next((name for name in names if single_dash and name.replace("-", "") == typed), None)
+
+
+def _usage_message(error: click.ClickException, words: Sequence[str]) -> str:
+    """Click's message, unless it split a word such as `-Seed` into one-letter options."""
+    if isinstance(error, click.NoSuchOption) and error.ctx is not None and not error.option_name.startswith("--"):
+        for word in words:
+            if option := meant_option(word, error.ctx):
+                return f"unknown option {word!r}; did you mean '{option}'?"
+    return error.format_message().rstrip(".")
 
 
 @contextmanager

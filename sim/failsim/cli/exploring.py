@@ -36,7 +36,7 @@ from failsim.report.terminal import console
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import format_time
 
-verbose_option = click.option("--verbose", is_flag=True, help="Print replay tokens that are longer than one line.")
+verbose_option = click.option("--verbose", is_flag=True, help="Also print long replay tokens.")
 
 
 @click.command(
@@ -53,7 +53,7 @@ verbose_option = click.option("--verbose", is_flag=True, help="Print replay toke
 @options.jobs
 @click.option("--dask", metavar="ADDRESS", help="Run on the Dask cluster with this scheduler address.")
 @click.option("--out", metavar="DIR", help="Save progress in DIR. Run the same command again to resume.")
-@click.option("--guided", is_flag=True, help="Prefer times that are close together, to find rare outcomes sooner.")
+@click.option("--guided", is_flag=True, help="Favor nearly simultaneous events, to find rare outcomes sooner.")
 @click.option("--page", metavar="FILE", help="Write an HTML report with the first run of each outcome.")
 @verbose_option
 @options.as_json
@@ -150,7 +150,7 @@ def blame(
     at_most: int | None,
     as_json: bool,
 ) -> int:
-    """Find the smallest change that prevents each loss.
+    """Find the smallest fix for each lost change.
 
     Reruns the scenario with a different node, a different time, an extra command or another setting, starting with the
     smallest difference. Times are exact to the microsecond. If the scenario's timing can vary, a fix that works for
@@ -175,7 +175,7 @@ def blame(
     epilog=options.examples(
         ("failsim check my.yaml", "find out whether any timing loses a change"),
         ("failsim check my.yaml --page check.html", "write a report for the approver"),
-        ("failsim check my.yaml --map port --map step/2", "show which times lose it"),
+        ("failsim check my.yaml --map port --map step/2", "show at which times the change is lost"),
     )
 )
 @click.argument("scenario")
@@ -193,9 +193,9 @@ def blame(
     "windows",
     multiple=True,
     metavar="WINDOW",
-    help="Show which times in this range lose a change. Use it twice for a two-dimensional map.",
+    help="Show at which times in this range a change is lost. Use it twice for a two-dimensional map.",
 )
-@click.option("--page", metavar="FILE", help="Write an HTML report with the shortest run for each outcome.")
+@click.option("--page", metavar="FILE", help="Write an HTML report with the simplest run for each outcome.")
 @verbose_option
 @options.as_json
 def check(
@@ -218,8 +218,18 @@ def check(
     under 'may:' at any moment. Timings that behave the same are counted once. For each outcome, the result shows the
     simplest timing that produces it.
 
-    --map shows a map of the outcomes instead; with --page, you get both. WINDOW is a step (its label, or step/2), a
-    fault under 'may:' (may/1/at/1), or one occurrence of a timer (checkpoint_save/Spooler/00000001/1).
+    To check a script or a ticket, use 'failsim runbook --check'.
+
+    --map prints a map of the outcomes by time instead of the list of outcomes. With --page, failsim produces both the
+    list and the map. WINDOW names a time range in one of these forms (numbers start at 1):
+
+    \b
+      port        the step with the label 'port'
+      step/2      the second step
+      may/1/at/1  the time of the first fault under 'may:', first occurrence
+      checkpoint_save/Spooler/00000001/1
+                  the duration of the first save of Spooler's checkpoint
+                  00000001 (the last number counts the saves)
 
     Exit code: 0 if every timing meets the scenario's expectations, 1 if one does not, 3 if inconclusive.
     """

@@ -48,8 +48,9 @@ def live(
 ) -> int:
     """Run a scenario with real processes and files (Linux only).
 
-    The result has the same form as that of 'failsim run'. DIR gets one folder for each node's registry and one for
-    the quorum disk with its checkpoint files. The folders remain after the run. A node crash is a SIGKILL.
+    The output format matches 'failsim run'. failsim creates one folder in DIR for each node's registry, and one for
+    the quorum disk with its checkpoint files. The folders remain after the run. A crash is simulated by killing the
+    node's processes.
 
     With '--on wine', each node's folder is a Wine prefix, which you can inspect with
     'WINEPREFIX=DIR/NODE1 wine reg query KEY'.

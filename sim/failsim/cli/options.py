@@ -37,7 +37,7 @@ policy = click.option(
     "--policy",
     type=click.Choice(POLICIES),
     callback=_policy,
-    help="How a checkpoint restore treats unsaved changes. Windows uses overwrite; the others are what-if designs "
+    help="How a checkpoint restore treats unsaved changes. Windows uses overwrite; the others are hypothetical "
     "(default: as in the YAML file).",
 )
 profile = click.option(

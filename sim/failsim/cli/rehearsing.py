@@ -15,7 +15,7 @@ import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.ending import fail, note, status
+from failsim.cli.ending import fail, meant_option, note, status
 from failsim.cli.exploring import interrupted, search_all
 from failsim.cli.fixing import fix, fix_options
 from failsim.cli.importing import load_cluster
@@ -65,6 +65,9 @@ class _WithScriptArguments(click.Command):
         except click.NoSuchOption as error:
             if error.option_name.startswith("--"):
                 raise
+            for word in own:
+                if option := meant_option(word, ctx):
+                    ctx.fail(f"unknown option {word!r}; did you mean '{option}'? Script arguments go last, after '--'")
             stray = [next((word for word in own if word.startswith(error.option_name)), error.option_name)]
         if stray:
             ctx.fail(f"unexpected argument {stray[0]!r}; arguments for the script go last, after '--'")
@@ -97,11 +100,12 @@ def _variables(_context: click.Context, _option: click.Parameter, given: tuple[s
 @click.option(
     "--cluster", metavar="CLUSTER", required=True, help="Cluster file (YAML), or a folder from 'failsim collector'."
 )
-@click.option("--on", metavar="NODE", help="Node to run on, unless the procedure names one.")
+@click.option("--on", metavar="NODE", help="Node to run on, unless the procedure names one (default: the first node).")
 @click.option(
     "--pace",
     metavar="TIME",
-    help=f"Time between lines (default: none in a script; otherwise {PACE}, or {PACES} with --check).",
+    help=f"Delay between commands. Default: none for scripts; {PACE} for tickets and pasted commands "
+    f"({PACES} with --check).",
 )
 @click.option("--call", metavar="COMMAND", help="Run COMMAND after a .ps1 or .psm1 has defined its functions.")
 @click.option(

@@ -29,8 +29,10 @@ from failsim.scenario.model import Scenario
 @click.argument("scenario", required=False)
 @options.verdict_as_json
 @options.history
-@click.option("--shrink", is_flag=True, help="Print the smallest scenario that still shows the same problem.")
-@click.option("--write", metavar="LABEL", help="With --shrink: keep the outcome of the write with this label or ID.")
+@click.option("--shrink", is_flag=True, help="Print the smallest scenario that has the same result.")
+@click.option(
+    "--write", metavar="LABEL", help="With --shrink: the label or ID of the change whose outcome must be preserved."
+)
 @click.option("--out", metavar="FILE", help="With --shrink: write the scenario to FILE, and show its run.")
 @click.option("--verbose", is_flag=True, help="Also show membership and witness events.")
 def replay(
@@ -49,8 +51,9 @@ def replay(
     scenario file has moved since then. If the scenario or failsim has changed and the run no longer matches, failsim
     reports the first difference and exits with code 3.
 
-    --shrink removes steps, faults, nodes, resources, registry values and delays for as long as the problem remains.
-    The problem is the failed expectation. If none failed, it is the first lost or stranded write, or else an anomaly.
+    --shrink removes steps, faults, nodes, resources, registry values and delays as long as the same expectation
+    still fails. If none failed, it preserves the outcome of the first change that was lost or left on only one node.
+    If there is no such change, it preserves another reported problem, such as a service that read an outdated value.
     """
     if not shrink and (write is not None or out is not None):
         raise click.UsageError("--write and --out require --shrink")

@@ -52,7 +52,7 @@ def report(
     """Run scenarios and write HTML, Markdown, JUnit and other reports.
 
     \b
-    NAME.html           interactive timeline (index.html links several)
+    NAME.html           interactive timeline (index.html lists all reports)
     NAME.md             Markdown summary for a ticket
     junit.xml           test results for CI, one file for all scenarios
     NAME.trace.json     Chrome trace for Perfetto or speedscope
@@ -98,8 +98,8 @@ def compare(
 ) -> int:
     """Show several runs side by side on a web page.
 
-    Compare several scenarios, or one scenario under several policies or profiles. The runs share one time control on
-    the page. A one-line result for each run is also printed.
+    Compare several scenarios, or one scenario under several policies or profiles. One time slider controls all
+    runs. A one-line result for each run is also printed.
     """
     settings = list(product(scenarios, policies or (None,), profiles or (None,)))
     if len(set(settings)) < 2:

@@ -52,7 +52,9 @@ ONE = "the run is incomplete and nothing was saved; use --until TIME for a short
 @click.option("--images", metavar="DIR", help="Write the final contents of the simulated quorum disk to DIR.")
 @click.option("--report", "folder", metavar="DIR", help="Also write the reports of 'failsim report' to DIR.")
 @click.option(
-    "--stream", metavar="FILE", help="For very long runs: write events to FILE as they occur, and check nothing."
+    "--stream",
+    metavar="FILE",
+    help="For very long runs: write events to FILE as they occur, without checking expectations.",
 )
 def run(
     scenarios: Sequence[str],

@@ -298,7 +298,8 @@ def _checkpointed(cluster: Cluster, resource: Resource, key: KeyPath) -> Iterato
             node=host,
             why=(
                 f"{resource.name} has a checkpoint for {as_typed(key)}, but that key does not exist on the owner "
-                f"node, {host}. The checkpoint saves nothing."
+                f"node, {host}. The checkpoint saves nothing. If the key is needed, create it on {host} while "
+                f"{resource.name} is online. Otherwise, remove the checkpoint."
             ),
             advice=(_tool(cluster).remove(resource.name, key),),
         )

@@ -352,7 +352,7 @@ def _take(told: Told, name: str, read: Callable[[], bytes]) -> Callable[[], byte
     except RegTextError as error:
         raise ValueError(f"line {error.line}: {error.message}") from None
     except HiveError as error:
-        raise ValueError(f"{error}; save the hive again with 'reg save'") from None
+        raise ValueError(f"at byte {error.offset}: {error.message}; save the hive again with 'reg save'") from None
     places = [tree] if hive else [found for key in DATABASES if (found := tree.at(key)) is not None]
     found = next((each for each in places if is_database(each)), None)
     if found is None:

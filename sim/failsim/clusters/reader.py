@@ -255,7 +255,7 @@ def _take_hive(local: Local, data: bytes, key: str) -> Callable[[], KeyTree]:
         local.tree = local.tree.with_key(top, without_classes(read_hive(data)))
         times = read_written(data)
     except HiveError as error:
-        raise ValueError(f"{error}; save the hive again with 'reg save'") from None
+        raise ValueError(f"at byte {error.offset}: {error.message}; save the hive again with 'reg save'") from None
     local.tops.append(top)
     for names, written in times.items():
         moment = words.filetime(written)

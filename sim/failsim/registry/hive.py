@@ -61,6 +61,13 @@ class HiveError(ValueError):
         return f"at byte {self.offset}: {self.message}"
 
 
+class DamagedHiveError(HiveError):
+    """A corrupt or truncated hive. The message ends with the remedy."""
+
+    def __str__(self) -> str:
+        return f"{super().__str__()}; export or copy the file again"
+
+
 def checksum(base: bytes) -> int:
     """Of a base block: its first 127 numbers, one XOR the other; never 0 or 0xFFFFFFFF (specification)."""
     total = 0

@@ -22,7 +22,21 @@ from typing import NoReturn
 
 import msgspec
 from failsim.registry import hive
-from failsim.registry.hive import BIN, CELL, INLINE, KEY_COMP_NAME, LIST, NIL, NK, PAGE, SEGMENT, SK, VK, HiveError
+from failsim.registry.hive import (
+    BIN,
+    CELL,
+    INLINE,
+    KEY_COMP_NAME,
+    LIST,
+    NIL,
+    NK,
+    PAGE,
+    SEGMENT,
+    SK,
+    VK,
+    DamagedHiveError,
+    HiveError,
+)
 from failsim.registry.names import upcase
 from failsim.registry.tree import EMPTY, KeyTree, NameMap
 from failsim.registry.values import Value
@@ -47,11 +61,11 @@ def read_header(data: bytes | memoryview) -> HiveHeader:
     if data[:4] != hive.SIGNATURE:
         raise HiveError(0, "the file is not a registry hive; expected the signature 'regf'")
     if len(data) < 2 * PAGE:
-        raise HiveError(len(data), f"the file is truncated; a hive has at least {2 * PAGE} bytes")
+        raise DamagedHiveError(len(data), f"the file is truncated; a hive has at least {2 * PAGE} bytes")
     _, first, second, written, major, minor, kind, layout, root, size, _, _ = hive.HEADER.unpack_from(data)
     stored, computed = struct.unpack_from("<I", data, 508)[0], hive.checksum(bytes(data[:508]))
     if stored != computed:
-        raise HiveError(508, f"{_CORRUPT}the header checksum is {stored:#010x}; expected {computed:#010x}")
+        raise DamagedHiveError(508, f"{_CORRUPT}the header checksum is {stored:#010x}; expected {computed:#010x}")
     if kind != 0:
         raise HiveError(28, f"the file is a transaction log (type {kind}); use the hive file that it belongs to")
     if major != 1 or minor not in (3, 4, 5) or layout != 1:
@@ -61,9 +75,9 @@ def read_header(data: bytes | memoryview) -> HiveHeader:
         told = f"the hive is dirty: its last write was interrupted (sequence numbers {first} and {second} differ)"
         raise HiveError(4, f"{told}; run 'reg load' and 'reg unload' on it to apply its transaction log")
     if size == 0 or size % PAGE:
-        raise HiveError(40, f"{_CORRUPT}the data size is {size} bytes; expected a multiple of {PAGE}")
+        raise DamagedHiveError(40, f"{_CORRUPT}the data size is {size} bytes; expected a multiple of {PAGE}")
     if len(data) < PAGE + size:
-        raise HiveError(len(data), f"the file is truncated; its header specifies {PAGE + size} bytes")
+        raise DamagedHiveError(len(data), f"the file is truncated; its header specifies {PAGE + size} bytes")
     return HiveHeader(minor, written, root, size)
 
 
@@ -91,13 +105,13 @@ def _cells(data: bytes, end: int) -> bytearray:
     while at < end:
         signature, own, size, _ = BIN.unpack_from(data, at)
         if signature != b"hbin":
-            raise HiveError(at, f"{_CORRUPT}a bin has the signature {signature!r}; expected 'hbin'")
+            raise DamagedHiveError(at, f"{_CORRUPT}a bin has the signature {signature!r}; expected 'hbin'")
         if own != at - PAGE:
-            raise HiveError(at + 4, f"{_CORRUPT}a bin records its offset as {own}; expected {at - PAGE}")
+            raise DamagedHiveError(at + 4, f"{_CORRUPT}a bin records its offset as {own}; expected {at - PAGE}")
         stop = at + size
         if size == 0 or size % PAGE or stop > end:
             wanted = f"expected a multiple of {PAGE}, at most {end - at}"
-            raise HiveError(at + 8, f"{_CORRUPT}a bin has {size} bytes; {wanted}")
+            raise DamagedHiveError(at + 8, f"{_CORRUPT}a bin has {size} bytes; {wanted}")
         at += 32
         while at < stop:
             (size,) = size_at(data, at)
@@ -107,7 +121,9 @@ def _cells(data: bytes, end: int) -> bytearray:
             else:
                 marks[(at - PAGE) >> 3] = 2
             if size & 7 or size == 0 or at + size > stop:
-                raise HiveError(at, f"{_CORRUPT}a cell has {size} bytes; expected a multiple of 8, at most {stop - at}")
+                raise DamagedHiveError(
+                    at, f"{_CORRUPT}a cell has {size} bytes; expected a multiple of 8, at most {stop - at}"
+                )
             at += size
     return marks
 
@@ -154,7 +170,7 @@ class _Reader:
         return self._built()
 
     def _fail(self, cell: int, message: str) -> NoReturn:
-        raise HiveError(cell + PAGE, _CORRUPT + message)
+        raise DamagedHiveError(cell + PAGE, _CORRUPT + message)
 
     def _reach(self, cell: int, what: str, source: int, least: int) -> int:
         """Mark a cell as reached; how many bytes it holds, at least so many. `source` is the record that names it."""
@@ -215,7 +231,7 @@ class _Reader:
         try:
             return self.data[at : at + length].decode("utf-16-le", "surrogatepass")
         except UnicodeDecodeError:
-            raise HiveError(at, f"{_CORRUPT}a UTF-16 name has {length} bytes; expected an even number") from None
+            raise DamagedHiveError(at, f"{_CORRUPT}a UTF-16 name has {length} bytes; expected an even number") from None
 
     def _class(self, fields: tuple[int, ...], cell: int) -> str | None:
         where, length = fields[10], fields[12]

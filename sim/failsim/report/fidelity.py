@@ -134,7 +134,7 @@ def show(ledger: FidelityLedger, out: Console) -> None:
 
 
 def _choice(clause: Clause) -> str:
-    return f"Configure with {clause.set}" if clause.set is not None else f"Not configurable: {clause.fixed}"
+    return f"Setting: {clause.set}" if clause.set is not None else f"Not configurable: {clause.fixed}"
 
 
 def markdown(ledger: FidelityLedger, facts: str = "") -> str:

@@ -26,6 +26,9 @@ Schema = dict[str, Any]
 RELEASES = {release: profile for profile, generation in GENERATIONS.items() for release in generation.releases}
 """The profile of each Windows Server version."""
 
+_SYNONYMS = {"role": "group", "roles": "groups", "servers": "nodes", "hosts": "nodes", "dependencies": "depends_on"}
+"""The key to suggest for a term that administrators know from Failover Cluster Manager."""
+
 TEXT: Schema = {"type": "string"}
 WORD: Schema = {"type": "string", "minLength": 1}
 TIME: Schema = {"type": "string", "pattern": PATTERN, "description": "a time such as 250ms, 10s, 2min, 1h, 3d, 1min30s"}
@@ -91,8 +94,8 @@ KEY: Schema = {
     "additionalProperties": VALUE,
 }
 _FILES = (
-    "registry keys with their values. 'file' loads one or more .reg files from the scenario's folder; a hive also "
-    "needs its key: {file: {app.hiv: 'HKLM\\SOFTWARE\\Contoso'}}"
+    "registry keys with their values. 'file' loads one or more .reg files from the scenario's folder. For a hive, "
+    "also give the registry path to load it at: {file: {app.hiv: 'HKLM\\SOFTWARE\\Contoso'}}"
 )
 _FILE: Schema = {"anyOf": [KEY, {"type": "string"}]}
 REGISTRY = _map({"anyOf": [KEY, {"type": "string"}, {"type": "null"}, _list(_FILE, minItems=1)]}, _FILES)
@@ -129,7 +132,9 @@ RESOURCE = _object(
             "Mode: [fast, safe], Debug: null}. The process fails if it reads any other value",
         ),
         "reads": _words(
-            Reads, "when the process reads the values in 'needs': only at startup (default), or also on every change"
+            Reads,
+            "when the resource's process (its service or application) reads the values in 'needs'. start (default): "
+            "only at startup; always: at startup and after every change",
         ),
     }
 )
@@ -196,7 +201,7 @@ CLUSTER = _object(
         "policy": _words(
             Policy,
             "how a checkpoint restore treats unsaved changes. overwrite (default) discards them, as Windows does. "
-            "The others are what-if designs: quarantine first exports them to a .reg file, and merge keeps those "
+            "The others are hypothetical: quarantine first exports them to a .reg file, and merge keeps those "
             "that do not conflict",
         ),
         "engine": ENGINE,
@@ -427,9 +432,9 @@ def _check_object(item: Item, file: str, described: Schema, where: str) -> None:
         if key in known:
             check(below, file, known[key], f"'{key}'")
         elif others is False:
-            raise ScenarioError(
-                file, place.line, place.column, f"unknown key {quoted(key)} in {where}{nearest(key, known)}"
-            )
+            synonym = _SYNONYMS.get(key.lower(), "")
+            hint = nearest(synonym if synonym in known else key, known)
+            raise ScenarioError(file, place.line, place.column, f"unknown key {quoted(key)} in {where}{hint}")
         else:
             if not key:
                 raise ScenarioError(file, place.line, place.column, f"empty key in {where}; give it a name")

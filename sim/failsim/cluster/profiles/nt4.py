@@ -23,7 +23,7 @@ NT4 = Generation(
     timers={
         "heartbeat": Number(
             1200 * MILLISECOND,
-            "same as in Windows 2000 and 2003 (KB 892422); not documented for NT 4.0 (fact 74)",
+            "the Windows 2000 and 2003 value (KB 892422); not documented for NT 4.0 (fact 74)",
             True,
             (Since("2000", 1200 * MILLISECOND, "KB 892422 (fact 74)"),),
         ),
@@ -34,7 +34,7 @@ NT4 = Generation(
     counts={
         "heartbeats_missed": Number(
             6,
-            "same as in Windows 2000 and 2003 (KB 892422); not documented for NT 4.0 (fact 74)",
+            "the Windows 2000 and 2003 value (KB 892422); not documented for NT 4.0 (fact 74)",
             True,
             (Since("2000", 6, "KB 892422 (fact 74)"),),
         ),

@@ -32,7 +32,7 @@ WSFC = Generation(
     timers={
         "heartbeat": Number(1 * SECOND, "MSDN clusters-samesubnetdelay (fact 75)"),
         "reservation_renewal": Number(
-            3 * SECOND, "same as in nt4; not documented for persistent reservations (fact 82)", True
+            3 * SECOND, "the NT 4.0 to 2003 value; not documented for persistent reservations (fact 82)", True
         ),
         "arbitration_wait": Number(
             7 * SECOND,
@@ -53,7 +53,9 @@ WSFC = Generation(
             since=(Since("2016", 10, "windowsitpro 2017-03-01 (fact 75)"),),
         ),
         "quarantine_threshold": Number(3, "QuarantineThreshold, Server 2016 and later (fact 169)"),
-        "quorum_log_size": Number(65_536, "same as in nt4 (KB 225081); not documented for a disk witness", True),
+        "quorum_log_size": Number(
+            65_536, "the NT 4.0 to 2003 value (KB 225081); not documented for a disk witness", True
+        ),
     },
     resource={
         "RestartAction": Number(2, "MSDN resources-restartaction (fact 65)"),

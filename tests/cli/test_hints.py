@@ -1,0 +1,49 @@
+"""Hints for what a Windows administrator tries first."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+import pytest
+from failsim.cli import main
+
+from tests.cli.test_command_line import EDIT, TIDY, called
+
+
+@pytest.mark.parametrize("command", [(), ("runbook",), ("hive", "show")])
+def test_slash_question_mark_shows_help(capsys: pytest.CaptureFixture[str], command: tuple[str, ...]) -> None:
+    assert called(capsys, *command, "/?") == (0, called(capsys, *command, "--help")[1], "")
+
+
+def test_slash_question_mark_in_argv(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sys, "argv", ["failsim", "/?"])
+    with pytest.raises(SystemExit, match="0"):
+        main(prog_name="failsim")
+    assert capsys.readouterr().out.startswith("Usage: failsim")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "hint"),
+    [
+        (("runbook", TIDY, "-Cluster", EDIT), "did you mean '--cluster'?"),
+        (("runbook", TIDY, "--cluster", EDIT, "-AnyOwner"), "did you mean '--any-owner'?"),
+        (("run", EDIT, "-Seed", "7"), "did you mean '--seed'?"),
+        (("audit", EDIT), "audit needs a folder collected from a real cluster"),
+        (("run", "roles.yaml"), "did you mean 'groups'?"),
+        (("hive", "show", "bad.hiv"), "; export or copy the file again"),
+    ],
+)
+def test_a_mistake_gets_a_hint(
+    capsys: pytest.CaptureFixture[str],
+    monkeypatch: pytest.MonkeyPatch,
+    tmp_path: Path,
+    arguments: tuple[str, ...],
+    hint: str,
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("roles.yaml").write_bytes(b"scenario: x\ncluster:\n  nodes: [A]\n  roles: {}\n")
+    Path("bad.hiv").write_bytes(b"regf" + bytes(9000))
+    code, _, err = called(capsys, *arguments)
+    assert code == 2
+    assert hint in err
