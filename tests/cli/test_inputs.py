@@ -165,3 +165,48 @@ FORMS = {
 def test_the_form_of_a_procedure_is_detected(file, text, form, is_file):
     found = detect(text, file, Surroundings(names_of(failsim.loads(CLUSTER).cluster), "NODE1"))
     assert (found.form, found.is_file) == (form, is_file)
+
+
+def shown(file, text, *options):
+    result = runbook(file, text, *options)
+    return result.exit_code, " ".join(result.output.split())
+
+
+def in_try(*lines):
+    return "\n".join(("$ErrorActionPreference = 'Stop'", "try {", *lines, "} finally { Write-Host done }"))
+
+
+def test_an_error_in_a_try_block_is_reported_on_its_own_line():
+    code, text = shown("a.ps1", in_try("Stop-ClusterResource Spoler", SET.format(1)))
+    assert code == 3
+    assert "a.ps1:3: not analyzed: Stop-ClusterResource Spoler Reason: this line fails" in text
+    assert "line 2" not in text
+    assert "earlier problem" not in text.partition("a.ps1:4")[0]
+
+
+@pytest.mark.parametrize("rest", [(), (START,)])
+def test_a_line_that_ran_before_an_error_is_not_blamed(rest):
+    code, text = shown("a.ps1", in_try(STOP, r"Get-ItemProperty HKLM:\SOFTWARE\Contoso\Spooler\No", *rest))
+    assert code == 3
+    assert "a.ps1:3" not in text
+    assert "line 2" not in text
+
+
+@pytest.mark.parametrize(
+    ("file", "line", "expected"),
+    [
+        ("a.ps1", SET.format(1).replace("Property", "Proprety"), "did you mean Set-ItemProperty?"),
+        ("a.cmd", ADD.format(1).replace("reg", "rge"), "did you mean reg?"),
+        ("a.ps1", "Invoke-Sqlcmd -Query 'EXEC xp_instance_regwrite 1'", "Invoke-Sqlcmd is harmless only with a query"),
+        ("a.cmd", "route add 10.0.0.0", "route is harmless only with the subcommand 'print'"),
+    ],
+)
+def test_harmless_is_not_suggested_for_a_likely_change(file, line, expected):
+    code, text = shown(file, line)
+    assert code == 3
+    assert expected in text
+    assert "--harmless" not in text
+
+
+def test_a_harmless_option_is_listed_once():
+    assert shown("a.cmd", "notify.exe /x", "--harmless", "notify")[1].count("declared harmless") == 1

@@ -163,7 +163,7 @@ def test_a_feature_that_is_disabled_leaves_its_commands_unresolved(monkeypatch, 
         ),
         ("EDIT\n:a\ngoto a", "line 2: unresolved: the script appears to loop forever"),
         ("assoc .x=y", "line 1: unresolved: file associations"),
-        ("certutil -setreg CA\\X 1", "line 1: unresolved: the program 'certutil' is not supported"),
+        ("certutil -setreg CA\\X 1", "line 1: unresolved: this call may change the registry or a service"),
         ("echo shutdown | sqlcmd -S SQL1", "line 1: unresolved: SQL statements that can change the server"),
     ],
 )

@@ -174,7 +174,7 @@ def _files(cluster: Cluster, folder: str, notes: list[str]) -> dict[str, bytes]:
                 raise ClusterError(f"{node}: {error}; remove that key from the collected files") from None
     if unasked:
         notes.append(
-            f"Some keys were not collected on {', '.join(unasked)}. Their values are set to '{UNKNOWN}' there."
+            f"Some keys were not collected on {', '.join(unasked)}. Their values there are treated as unknown."
         )
     return files
 

@@ -39,6 +39,9 @@ class Location(Struct, frozen=True, order=True):
         return {"line": self.main_line, **({"called_file": self.file, "called_line": self.line} if self.file else {})}
 
 
+DECLARED = "declared harmless"
+"""The reason of an assumption that comes from `--harmless`."""
+
 STOPPED = "stopped"
 """The code of an entry whose command did not run because an error or `exit` with an error code came first."""
 

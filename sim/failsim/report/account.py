@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from failsim.history.account import Entry, Location
+from failsim.history.account import DECLARED, Entry, Location
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.doubts import left_out
 from failsim.judge.telling import enumerated
@@ -37,7 +37,10 @@ def not_reached(entries: Iterable[Entry]) -> list[str]:
 
 
 def assumed(entries: Iterable[Entry]) -> list[str]:
-    """A line for each assumption."""
+    """A line for each assumption. A `--harmless` option is listed once, not again for each command that it covers."""
+    entries = list(entries)
+    if any(each.why == DECLARED and not each.location.line for each in entries):
+        entries = [each for each in entries if each.why != DECLARED or not each.location.line]
     lines = (f"Assumed: {f'{each.location}: ' if each.location.line else ''}{described(each)}" for each in entries)
     return list(dict.fromkeys(lines))
 

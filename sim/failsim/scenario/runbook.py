@@ -37,10 +37,12 @@ from failsim.scenario.typed import (
     text_of,
     tool_of,
 )
+from failsim.scenario.unsupported import explained
 from failsim.scenario.words import CommandError
 from failsim.shells.choosing import shell_for
 from failsim.shells.inputs import Inputs
 from failsim.shells.line import Piece, pieces
+from failsim.shells.reasons import MARK_HARMLESS
 from failsim.shells.surroundings import names_of
 
 __all__ = ["RUNBOOK_FILE", "SURVIVES", "Line", "Runbook", "as_text", "parse_pace", "written_span"]
@@ -144,7 +146,7 @@ class Runbook:
                 if found["command"] is None:
                     return f", or add --env {found['percent'] or found['env']}=VALUE"
                 if not is_modelled_change(found["command"]):
-                    return f"; if it changes no registry key, service or cluster, add --harmless {found['command']}"
+                    return f"; {explained(found['command'], '')[1] or MARK_HARMLESS}"
         return ""
 
     def _read(self, line: Typed, nodes: tuple[str | None, ...], *, powershell: bool = False) -> None:

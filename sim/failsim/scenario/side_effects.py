@@ -57,7 +57,13 @@ def is_declared(name: str, declared: Collection[str]) -> bool:
 
 def how_to_declare(name: str) -> str:
     """The remedy for a command that is not in the allow-list."""
-    return f"if it changes no registry key, service or cluster, pass --harmless {name}"
+    return f"if it does not change the registry, a service or the cluster, pass --harmless {name}"
+
+
+def condition_of(name: str) -> str:
+    """When a command is harmless, if that depends on its arguments; otherwise empty."""
+    rule = _BY_NAME.get(command_name(name), ALWAYS)
+    return "" if rule is ALWAYS else rule.when.replace("`", "'") + " (and without piped input)" * rule.runs_input
 
 
 def may_change(name: str) -> bool:

@@ -7,11 +7,11 @@ from collections.abc import Iterable, Mapping
 from pathlib import PureWindowsPath
 from typing import Any
 
-from failsim.history.account import Entry, Location, Status
-from failsim.scenario.cmdlets import ALIASES, FOLLOWED
-from failsim.scenario.command_text import PROGRAMS
+from failsim.history.account import DECLARED, Entry, Location, Status
+from failsim.scenario.cmdlets import ALIASES
 from failsim.scenario.document import quoted
 from failsim.scenario.side_effects import command_name
+from failsim.scenario.unsupported import CHANGING
 from failsim.shells.inputs import Inputs
 from failsim.shells.starting import start
 from failsim.shells.surroundings import Surroundings, SyntaxProblem
@@ -19,11 +19,6 @@ from failsim.shells.surroundings import Surroundings, SyntaxProblem
 KEYS = ("arguments", "call", "env", "harmless")
 """The names of the inputs, as parameters of `failsim.runbook` and as keys of a `script:` step."""
 
-_CHANGING = frozenset(
-    name.lower()
-    for name in (*PROGRAMS, *FOLLOWED, "shutdown", "Set-Item", "Restart-Computer", "Stop-Computer")
-    if not name.startswith(("Get-", "Sort-"))
-)
 _NOT_A_NAME = re.compile(r"\s[-/]|[*?|<>,;]")
 _KINDS = {"cmd": "a batch file", "prose": "a ticket"}
 
@@ -43,7 +38,7 @@ class InputError(ValueError):
 def is_modelled_change(command: str) -> bool:
     """Whether failsim simulates the changes that this command makes. Such a command cannot be declared harmless."""
     name = command_name(command)
-    return name in _CHANGING or ALIASES.get(name, name).lower() in _CHANGING
+    return name in CHANGING or ALIASES.get(name, name).lower() in CHANGING
 
 
 def supplied(
@@ -128,6 +123,6 @@ def assumed(inputs: Inputs) -> list[Entry]:
         (words, "the script's arguments"),
         (inputs.call, "called after the script has run"),
         *((f"{name.upper()}={value}", "an environment variable") for name, value in inputs.environment.items()),
-        *((name, "declared harmless") for name in inputs.harmless),
+        *((name, DECLARED) for name in inputs.harmless),
     ]
     return [Entry(Status.ASSUMED, Location(0), text, why) for text, why in found if text]

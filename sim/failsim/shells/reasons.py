@@ -54,6 +54,15 @@ def stopped(why: str) -> Reason:
     )
 
 
+def failed(error: str) -> Reason:
+    """The reason for the line on which the script meets an error."""
+    return Reason(
+        f"this line fails: {error}",
+        "correct this line; if it is right, check --on NODE, the arguments after '--' and the cluster file",
+        STOPPED,
+    )
+
+
 def needs_edit(why: str, fix: str) -> Reason:
     """The reason for a command that has to be rewritten, with the edit to make."""
     return Reason(why, fix, NEEDS_EDIT)

@@ -38,7 +38,8 @@ from failsim.scenario.command import (
 )
 from failsim.scenario.command import Shell as Tool
 from failsim.scenario.command_text import PROGRAMS, program, tool_of
-from failsim.scenario.side_effects import ASKING, how_to_declare, is_harmless, is_query, only_reads
+from failsim.scenario.side_effects import ASKING, is_harmless, is_query, only_reads
+from failsim.scenario.unsupported import explained
 from failsim.scenario.words import Code, CommandError, Files, Names, Word, find, split
 from failsim.shells.batch import doubt, marks
 from failsim.shells.batch.filters import FILTERS
@@ -92,7 +93,7 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
         return None
     is_script = tool.endswith((".bat", ".cmd", ".ps1"))
     missing = shell.surroundings.missing(words[0].text, shell.disks, shell.node) if is_script else ""
-    return shell.pass_over(line, text, missing or _unsupported(text, f"the program '{tool}' is not supported"))
+    return shell.pass_over(line, text, missing or _unsupported(text))
 
 
 def carry(shell: Shell, tool: str, words: list[str]) -> None:
@@ -101,9 +102,11 @@ def carry(shell: Shell, tool: str, words: list[str]) -> None:
     shell.assume(status, f"{tool} ends with exit code {status}")
 
 
-def _unsupported(text: str, why: str) -> Reason:
-    """The reason for a program that failsim does not model."""
-    return Reason(why, how_to_declare(tool_of(split(text)[0])))
+def _unsupported(text: str, why: str = "") -> Reason:
+    """The reason for a program that failsim does not model. `why` replaces the general reason."""
+    tool = tool_of(split(text)[0])
+    general, remedy = explained(tool, f"the program '{tool}' is not supported")
+    return Reason(why or general, remedy)
 
 
 def _is_allowed(shell: Shell, text: str) -> bool:

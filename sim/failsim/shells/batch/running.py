@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from failsim.history.account import Entry, Location, Status
+from failsim.history.account import DECLARED, Entry, Location, Status
 from failsim.registry.placeholders import PLACEHOLDER
 from failsim.scenario.command import CANCELLED, UNANSWERED, CompareKeys, QueryKey
 from failsim.scenario.side_effects import is_declared
@@ -90,7 +90,7 @@ class Batch(Shell):
             return asked
         name = next((word for word in words_of(text) if word.lower() != "call"), "")
         if is_declared(name, self.surroundings.inputs.harmless):
-            return Note(Entry(Status.ASSUMED, location, text, "declared harmless"))
+            return Note(Entry(Status.ASSUMED, location, text, DECLARED))
         return asked
 
     def _next(self, answer: Answer | None) -> Ask:

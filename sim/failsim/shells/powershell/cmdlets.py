@@ -15,7 +15,8 @@ from functools import partial
 from typing import Any
 
 from failsim.scenario.harmless_cmdlets import LOOKING, QUIET
-from failsim.scenario.side_effects import how_to_declare, is_harmless, may_change
+from failsim.scenario.side_effects import is_harmless, may_change
+from failsim.scenario.unsupported import explained
 from failsim.shells.powershell import (
     clusters,
     computers,
@@ -86,7 +87,7 @@ def _if_allowed(take: Take, shell: Shell, stage: Stage, item: Any) -> None:
         take(shell, stage, item)
         return
     shell.prove()
-    why = Reason(f"{stage.does} is not supported with these arguments", how_to_declare(stage.does))
+    why = Reason(*explained(stage.does, f"{stage.does} is not supported with these arguments"))
     shell.pass_over(stage.call.line, stage.call.text.partition("\n")[0].rstrip(), why)
     _look_up(shell, stage, item)
 

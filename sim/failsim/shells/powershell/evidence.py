@@ -6,6 +6,7 @@ is closed (see `closing`), so a construct that the interpreter drops makes the r
 
 from __future__ import annotations
 
+from failsim.history.account import Location
 from failsim.shells.powershell.compiling import Compiler
 from msgspec import Struct
 
@@ -13,11 +14,21 @@ Reasons = tuple[tuple[int, str], ...]
 """Sets of points, each with a reason. No point is in two of them."""
 
 
+class Origin(Struct, frozen=True):
+    """Where an error was raised. `reached`: the last line of any call in progress. `why`: the reason for that line."""
+
+    location: Location
+    reached: int
+    text: str
+    why: str
+
+
 class Cause(Struct, frozen=True):
     """Why points do not run. `known`: they are skipped; otherwise they are missed."""
 
     why: str
     known: bool
+    origin: Origin | None = None
 
 
 class Evidence:

@@ -25,6 +25,7 @@ from failsim.scenario.command import (
     RestoreKey,
 )
 from failsim.scenario.command_text import PROGRAMS, program, tool_of
+from failsim.scenario.unsupported import explained
 from failsim.scenario.words import CommandError, Word, split
 from failsim.shells.machine import Enter, PassOver
 from failsim.shells.powershell import files, jobs, showing
@@ -106,8 +107,8 @@ def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
         _enter(shell, stage, command)
     elif tool not in PROGRAMS and _CMDLET.fullmatch(given[0]):
         if alters(shell, stage.given.get("Known", given), piped=bool(stage.given.get("Reads"))):
-            remedy = side_effects.how_to_declare(given[0])
-            pass_over(shell, line, Reason(f"the command {given[0]} is not supported", remedy), stage.call.line)
+            why = Reason(*explained(given[0], f"the command {given[0]} is not supported"))
+            pass_over(shell, line, why, stage.call.line)
         else:
             shell.prove()
         shell.write([found_by(given[0])], stage.out)

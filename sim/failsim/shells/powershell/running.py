@@ -10,7 +10,7 @@ from failsim.shells.machine import Answer, Ask, End, Enter, Note, PassOver
 from failsim.shells.powershell import changes, closing, commands, doubt, jobs
 from failsim.shells.powershell.compiling import Compiler
 from failsim.shells.powershell.computing import COMPUTES, compute
-from failsim.shells.powershell.evidence import Cause
+from failsim.shells.powershell.evidence import Cause, Origin
 from failsim.shells.powershell.frames import Feed, Pipe, Run, Stage, Then
 from failsim.shells.powershell.operators import TooMuch
 from failsim.shells.powershell.state import Left, Over, Shell
@@ -136,7 +136,9 @@ class Running(Shell):
         self.notes = (Note(Entry(Status.UNRESOLVED, self.location(), "the script", why, remedy)),)
         self._end(1, why)
 
-    def _end(self, status: int, why: str = "", line: int = 0, script: Run | None = None) -> None:
+    def _end(
+        self, status: int, why: str = "", line: int = 0, script: Run | None = None, origin: Origin | None = None
+    ) -> None:
         """The script is over, perhaps in the middle (`line`): what it would have changed after that is said first."""
         line = next((self._line_of(frame) for frame in self.frames if type(frame) is Run), line)
         left = doubt.next_change(self, line) if status or why else None
@@ -145,8 +147,15 @@ class Running(Shell):
         self.abandon_all(why)
         self.asks = 0  # what is left to be said is asked as well
         self.over = End(status, why)
-        if left is not None:
-            self.frames.append(Then("nothing", [], PassOver(*left, stopped(why or f"line {line} ends the script"))))
+        if left is None:
+            return
+        told = PassOver(*left, stopped(why or f"line {line} ends the script"))
+        if origin is not None and line < left[0] <= origin.reached:
+            # The error has passed through a `finally` block, so `line` is that of `try`, and `left` may have run.
+            if any(entry.status is Status.UNRESOLVED for entry in closing.entries(self)):
+                return
+            told = PassOver(origin.location.main_line, origin.text, origin.why, origin.location)
+        self.frames.append(Then("nothing", [], told))
 
     def _step(self) -> None:
         frame = self.frames[-1]

@@ -21,11 +21,11 @@ from failsim.shells.machine import Answer, Ask, End, Note, PassOver, Say
 from failsim.shells.powershell import values
 from failsim.shells.powershell.automatic import AUTOMATIC, READ_ONLY, environment, invocation
 from failsim.shells.powershell.compiling import Code, Compiler
-from failsim.shells.powershell.evidence import Cause, Evidence
+from failsim.shells.powershell.evidence import Cause, Evidence, Origin
 from failsim.shells.powershell.frames import Feed, Pipe, Process, Run, Scope, Stage, Then
 from failsim.shells.powershell.parameters import bind_parameters, converted
 from failsim.shells.powershell.values import NOTHING, Array, Assumed, Block, Thing, Trouble, Unknown
-from failsim.shells.reasons import Reason, needs_edit, stopped
+from failsim.shells.reasons import Reason, failed, needs_edit, stopped
 from failsim.shells.surroundings import Surroundings
 from failsim.shells.windows import UNSET
 
@@ -149,7 +149,9 @@ class Shell:
             self._pass(frame, len(frame.code.steps), cause)
         for stage in frame.stages if type(frame) is Pipe else ():
             if not stage.proved:
-                self.evidence[stage.call.source].record(stage.call.point, cause)
+                origin = cause.origin
+                own = Cause(origin.why, known=False) if origin and origin.location == stage.call.location else cause
+                self.evidence[stage.call.source].record(stage.call.point, own)
             for code in (*stage.waiting, *(() if stage.where is None else stage.where.named.values())):
                 evidence = self.evidence_of(code.whole.source)
                 evidence.record(code.whole.points & ~evidence.covered, cause)
@@ -411,15 +413,19 @@ class Shell:
         if kind == "error":
             record = signal[1]
             self.tell(record, shown=True)
-            where = signal[3] if len(signal) > 4 else line
-            raise Over(1, f"an error on line {where} stops the script: {values.text_of(record)}", last, script)
+            origin = signal[-1].origin
+            why = f"an error on {origin.location} stops the script: {values.text_of(record)}"
+            raise Over(1, why, last, script, origin)
         raise Over(0, "" if kind == "return" else f"'{kind}' outside a loop ends the script on line {line}", line - 1)
 
     def _cause(self, signal: Signal) -> Cause:
         """Why the statements that a jump leaves out do not run. It is known unless an error is involved."""
         kind, where = signal[0], self.location()
         if kind == "error":
-            return Cause(stopped(f"it is skipped after an error on {where}: {values.text_of(signal[1])}"), known=False)
+            text = values.text_of(signal[1])
+            reached = max((self._line_of(frame) for frame in self.frames if type(frame) is Run), default=1)
+            origin = Origin(where, reached, self._typed() or str(where), failed(text))
+            return Cause(stopped(f"it is skipped after an error on {where}: {text}"), known=False, origin=origin)
         if kind == "stop":
             return Cause("Select-Object -First stops the pipeline before this command runs", known=False)
         if kind == "exit" and signal[1]:

@@ -1,0 +1,40 @@
+"""What to tell the user about a command that is neither simulated nor allowed as harmless."""
+
+from __future__ import annotations
+
+from difflib import get_close_matches
+
+from failsim.scenario.cmdlets import FOLLOWED
+from failsim.scenario.command_text import PROGRAMS
+from failsim.scenario.side_effects import command_name, condition_of, how_to_declare
+
+_SIMULATED = {
+    name.lower(): name for name in (*PROGRAMS, *FOLLOWED, "shutdown", "Set-Item", "Restart-Computer", "Stop-Computer")
+}
+CHANGING = frozenset(name for name in _SIMULATED if not name.startswith(("get-", "sort-")))
+"""The commands whose changes failsim simulates, in lower case."""
+
+_SIMILAR = 0.85
+
+
+def _intended(command: str) -> str:
+    """The simulated command that this name is probably a typo of; empty if there is none."""
+    name = command_name(command)
+    if name in _SIMULATED:
+        return ""
+    known = sorted(_SIMULATED)
+    swapped = [each for each in known if sorted(each) == sorted(name)]
+    close = swapped or get_close_matches(name, known, 1, _SIMILAR)
+    return _SIMULATED[close[0]] if close else ""
+
+
+def explained(command: str, why: str) -> tuple[str, str]:
+    """The reason and the remedy for a command. `why` is the default reason. An empty remedy means the general one.
+
+    `--harmless` covers every call, so it is not offered for a typo or for a command that depends on its arguments.
+    """
+    if condition := condition_of(command):
+        return f"this call may change the registry or a service; {command} is harmless only {condition}", ""
+    if intended := _intended(command):
+        return why, f"did you mean {intended}?"
+    return why, how_to_declare(command)
