@@ -457,5 +457,5 @@ def test_what_was_written_is_said_beside_the_result(
 ) -> None:
     name = str(tmp_path / "written")
     _, out, err = called(capsys, *(name if each == "{}" else each for each in arguments))
-    assert (name in out, err.splitlines()[-1]) == (False, f"{name}: written")
+    assert (name in out, err.splitlines()[-1]) == (False, f"Wrote {name}")
     assert Path(name).exists()

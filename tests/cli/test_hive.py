@@ -77,14 +77,14 @@ def test_two_reg_files_are_compared_at_the_key_that_both_are_below(
 
 
 def test_a_hive_becomes_a_reg_file_and_a_hive_again(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
-    assert called(capsys, "hive", "to-reg", "x.hiv", "--key", KEY.hklm, "--out", "z.reg") == (0, "", "z.reg: written\n")
+    assert called(capsys, "hive", "to-reg", "x.hiv", "--key", KEY.hklm, "--out", "z.reg") == (0, "", "Wrote z.reg\n")
     assert (folder / "z.reg").read_bytes() == (folder / "x.reg").read_bytes()
-    assert called(capsys, "hive", "from-reg", "z.reg", "--out", "z.hiv") == (0, "", "z.hiv: written\n")
+    assert called(capsys, "hive", "from-reg", "z.reg", "--out", "z.hiv") == (0, "", "Wrote z.hiv\n")
     assert read_hive((folder / "z.hiv").read_bytes(), strict=True) == TREE
     assert called(capsys, "hive", "from-reg", "z.reg", "--key", r"HKLM\SOFTWARE", "--out", "z.hiv") == (
         0,
         "",
-        "z.hiv: written\n",
+        "Wrote z.hiv\n",
     )
     assert read_hive((folder / "z.hiv").read_bytes(), strict=True).at(("Contoso",)) == TREE
     piped = process("hive", "to-reg", "x.hiv", cwd=folder)

@@ -136,7 +136,7 @@ def test_it_says_what_is_complete_and_what_to_do(name: str, to_all: bool, folder
             os.killpg(command.pid, signal.SIGKILL)
     assert command.returncode == 130, err.decode()
     *before, last = err.decode().splitlines()
-    told = (" timings checked, ", ": written")  # how far it is, each half minute, and the page
+    told = (" timings checked, ", "Wrote ")  # how far it is, each half minute, and the page
     assert all(any(each in line for each in told) for line in before), err.decode()
     assert ": interrupted" in last
     assert says in last

@@ -68,7 +68,7 @@ def test_two_lost_edits_fit_on_one_screen(options, most):
         (f"{STOP}\nNew-Item {PATH}\\Q\n{START}", f"2: lost (offline-edit): new key {KEY}\\Q is deleted", "Line 3"),
         (f"{STOP}\n{EDIT}", "2: stranded (offline-edit): Port = 8080 will revert to 80", "next comes online"),
         (f"Invoke-Command NODE2 {{ {EDIT} }}", "1: lost (wrong-node): Port = 8080 reverts to 80", "NODE2 is a passive"),
-        (r"Set-ItemProperty HKLM:\SOFTWARE\Contoso A 1", "1: unprotected: A = 1 is missing on NODE2", "No checkpoint"),
+        (r"sp HKLM:\SOFTWARE\Contoso A 1", "1: unprotected: A = 1: this change is not made on NODE2", "No checkpoint"),
         (
             f"{STOP}\n{SET.format(1)}\n{EDIT}\n{START}",
             "2: superseded: Port = 1 is changed again on line 3",
@@ -112,7 +112,8 @@ def test_the_last_line_matches_the_exit_code(text, options):
 
 def test_a_pass_names_the_owner_that_it_needs():
     for options in ((), ("--check",), ("--fix",)):
-        assert runbook("a.ps1", EDIT, *options).output.endswith(", if NODE1 owns Print Group.\n")
+        ending = "; only one timing is possible" * ("--check" in options)
+        assert runbook("a.ps1", EDIT, *options).output.endswith(f", if NODE1 owns Print Group{ending}.\n")
 
 
 def test_an_unfinished_check_is_inconclusive_and_says_how_to_finish():

@@ -138,7 +138,7 @@ def test_a_script_comes_to_the_same_as_a_scenario_and_in_a_check(
         assert (again.to_json()["writes"], again.passed) == (writes, status == 0)
     checked, out, err = called(capsys, str(file), *ONLINE, "--check", "--at-most", "50")
     assert (checked, err) == (status, "")
-    assert "in every possible timing" in out
+    assert "in every possible timing" in out or "only one timing is possible" in out
 
 
 PLAIN = {
@@ -262,9 +262,9 @@ def test_the_corrected_text_is_printed_alone_and_loses_nothing(
 @pytest.mark.parametrize(
     ("name", "text", "first", "ending"),
     [
-        ("a.ps1", "sp HKLM:\\SOFTWARE\\Contso\\Spooler Port 1", "# NOT CORRECTED, do not use it: line 2 ", 1),
-        ("a.cmd", "reg delete HKLM\\SOFTWARE\\Contso /f", "@rem NOT CORRECTED, do not use it: line 2 ", 1),
-        ("a.txt", "reg delete HKLM\\SOFTWARE\\Contso /f", "// NOT CORRECTED, do not use it: line 2 ", 1),
+        ("a.ps1", "sp HKLM:\\SOFTWARE\\Contso\\Spooler Port 1", "# NOT CORRECTED. Do not run this text: line 2 ", 1),
+        ("a.cmd", "reg delete HKLM\\SOFTWARE\\Contso /f", "@rem NOT CORRECTED. Do not run this text: line 2 ", 1),
+        ("a.txt", "reg delete HKLM\\SOFTWARE\\Contso /f", "// NOT CORRECTED. Do not run this text: line 2 ", 1),
         (
             "b.txt",
             "Hurl Spooler.\n\nreg add HKLM\\SOFTWARE\\Contoso\\Spooler /v Port /t REG_DWORD /d 1 /f",
@@ -277,7 +277,7 @@ def test_what_is_no_correction_says_so_in_its_first_line(capsys, tmp_path, name,
     file = tmp_path / name
     file.write_text(f"{text}\n", encoding="utf-8")
     status, out, err = called(capsys, str(file), *ONLINE, "--fix")
-    assert (status, out.partition("\n")[2], f"{name}:2:1: " in err) == (ending, f"{text}\n", True)
+    assert (status, out.partition("\n")[2], f"{name}:1:1: " in err) == (ending, f"{text}\n", True)
     assert out.startswith(first)
     file.write_text(out, encoding="utf-8")
     assert called(capsys, str(file), *ONLINE)[0] == ending

@@ -222,7 +222,7 @@ def test_too_many_schedules_are_not_decided_and_a_counterexample_is_one_all_the_
     found = CASES["three edits of one value in any order"]
     checked = failsim.check(found, at_most=10)
     assert (checked.schedules, checked.passed) == (10, None)
-    assert checked.left[0].startswith("the search stopped early (--at-most 10 was reached), leaving ")
+    assert checked.left[0].startswith("the search stopped early (--at-most 10 was reached), so some timings ")
     assert all(writes.always is None for writes in checked.writes.values())
     assert failsim.check(scenario("maintenance-window"), at_most=40).passed is False
 

@@ -33,7 +33,7 @@ def test_replay_tells_what_run_told(capsys: pytest.CaptureFixture[str], tmp_path
     assert (status, json.loads(out), err) == (
         0 if document["passed"] else 1,
         document,
-        f"{tmp_path / 'two'}: written\n",
+        f"Wrote {tmp_path / 'two'}\n",
     )
     assert (tmp_path / "one").read_bytes() == (tmp_path / "two").read_bytes()
 

@@ -74,7 +74,7 @@ def test_the_switch_of_runbook(tmp_path: Path, capsys) -> None:
     document = json.loads(called("--json"))
     assert document["passed"]
     assert not document["disturbed"]["somebody moves G"]["passed"]
-    assert "somebody moves G:" in called()
+    assert "If G is moved:" in called()
 
 
 def test_within_is_the_time_of_the_whole_call(tmp_path: Path, monkeypatch) -> None:

@@ -67,7 +67,7 @@ def test_an_interrupted_check_tells_what_it_found_and_is_not_complete(jobs: str)
     assert document["complete"] is False
     assert document["schedules"] >= DONE
     (left,) = document["left"]
-    assert left.startswith("the search stopped early (interrupted), leaving ")
+    assert left.startswith("the search stopped early (interrupted), so some timings ")
     assert err == f"{WINDOW}: interrupted after {document['schedules']:,} timings; the check is incomplete\n"
     assert all(writes["always"] is None for writes in document["writes"].values())
 
@@ -106,4 +106,4 @@ def test_a_check_that_was_interrupted_on_its_only_way_is_not_complete(monkeypatc
 
     monkeypatch.setattr(Search, "_follow", stop)
     checked = check(scenario("race-with-failover"))
-    assert checked.left == ("the search stopped early (interrupted), leaving 1 branch unexplored",)
+    assert checked.left == ("the search stopped early (interrupted), so some timings were not checked",)

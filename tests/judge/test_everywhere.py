@@ -79,4 +79,4 @@ def test_why_says_who_can_own_the_service(nodes: str, said: str) -> None:
 
 def test_why_names_the_nodes_that_lack_it() -> None:
     why = first(("A", r"HKLM\SOFTWARE\Free /v Port /d 3"), ("B", r"HKLM\SOFTWARE\Free /v Port /d 3")).why
-    assert why[-1] == r"No checkpoint covers HKLM\SOFTWARE\Free, and the change is missing on C."
+    assert why[-1] == r"No checkpoint covers HKLM\SOFTWARE\Free, and the change is not made on C."

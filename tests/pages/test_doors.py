@@ -44,7 +44,7 @@ def test_runs_are_compared(capsys: pytest.CaptureFixture[str], tmp_path: Path) -
     status, out, err = called(
         capsys, "compare", EDIT, "--policy", "overwrite", "--policy", "merge", "--page", str(file)
     )
-    assert (status, err) == (0, f"{file}: written\n")
+    assert (status, err) == (0, f"Wrote {file}\n")
     assert out.splitlines()[:2] == ["overwrite: edit lost", "merge: edit kept"]
     both = {policy: failsim.run(failsim.load(EDIT), policy=policy) for policy in ("overwrite", "merge")}
     assert file.read_text(encoding="ascii") == comparison(both)
@@ -60,7 +60,7 @@ def test_a_sweep_has_a_page(capsys: pytest.CaptureFixture[str], tmp_path: Path) 
     file = tmp_path / "x.html"
     sweep = str(ROOT / "scenarios" / "maintenance-window.yaml")
     status, _, err = called(capsys, "sweep", sweep, "--seeds", "8", "--jobs", "1", "--page", str(file))
-    assert (status in (0, 1), err) == (True, f"{file}: written\n")
+    assert (status in (0, 1), err) == (True, f"Wrote {file}\n")
     assert '"unit":"seed"' in file.read_text(encoding="ascii")
 
 
@@ -70,7 +70,7 @@ def test_a_check_has_a_page_with_its_map(capsys: pytest.CaptureFixture[str], tmp
     race = str(ROOT / "scenarios" / "race-with-failover.yaml")
     both = ("--map", "edit", "--map", "step/2", "--page", str(file))
     status, out, err = called(capsys, "check", race, "--jobs", "1", *both)
-    assert (status, err) == (1, f"{file}: written\n")
+    assert (status, err) == (1, f"Wrote {file}\n")
     assert "depends on the timing" in out
     assert "step 1 (edit), 10 s to 40 s" in out
     text = file.read_text(encoding="ascii")

@@ -82,13 +82,16 @@ def fix(
         said = "" if passed else "NOT VERIFIED: --check did not pass, so a change may still be lost"
     if said:
         made = f"{_SIGNS[shell_of(rehearse(made))]} {said}\n{made}"
-        verdict = api.run(rehearse(made), policy=policy)  # whose lines are those of the text as it is printed
+    # Findings name the input file and its line numbers, unless the fix has changed the text.
+    cited, name = (saved.text, file) if result.text == given else (made, out or f"{file} (corrected)")
+    if cited != result.text:
+        verdict = api.run(rehearse(cited), policy=policy)
     _deliver(file, data, saved, made, out, diff=diff)
     for line in (*saved.remarks, *(f"{file}: {each}" for each in _summary(result, saved, made))):
         note(one_line(line))
-    talk = without(taken_for_talk(rehearse(made)), verdict.unresolved)
+    talk = without(taken_for_talk(rehearse(cited)), verdict.unresolved)
     found = (*findings(verdict), *notes(verdict.assumptions))
-    for line in (*talk_as_lines(talk, file), *as_lines(found, file), *told):
+    for line in (*talk_as_lines(talk, name), *as_lines(found, name), *told):
         note(line)
     keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values()) if result.text != given else ()
     for other in dict.fromkeys(of_another_cluster(verdict.begin, key) for key in keys):
@@ -158,5 +161,5 @@ def _left(verdict: Verdict) -> str:
     numbers = sorted({each.location.main_line + 1 for each in findings(verdict) if each.rule not in ignored})
     lines = f"line{'s' * (len(numbers) > 1)} {', '.join(map(str, numbers))}"
     if verdict.passed is False:
-        return f"NOT CORRECTED, do not use it: {lines} would still fail or be reverted"
-    return f"NOT VERIFIED: {lines} could not be analyzed, so a change may still be lost"
+        return f"NOT CORRECTED. Do not run this text: {lines} would still fail or be reverted"
+    return f"NOT VERIFIED: {lines} of this text could not be analyzed, so a change may still be lost"

@@ -100,7 +100,7 @@ def write(name: str, data: bytes) -> None:
 
 def say_written(name: str) -> None:
     """Where something was put, on standard error: what reads standard output gets the result and nothing else."""
-    note(f"{name}: written")
+    note(f"Wrote {name}")
 
 
 @contextmanager

@@ -29,6 +29,7 @@ from failsim.explore.owners import Owners, other_owners
 from failsim.explore.search import AT_MOST
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import combined, exit_code
+from failsim.judge.telling import disturbance
 from failsim.judge.verdict import Verdict
 from failsim.report.findings import Finding, as_lines, as_sarif, findings, notes, of_schedules
 from failsim.report.page.procedure import procedure_page
@@ -411,7 +412,8 @@ def _rests_on(cluster: Scenario, pace: str, result: Check | None, meanwhile: dic
     else:
         yield from (f"Result of --check: {line}" for line in result.failures or result.left)
     for what, other in meanwhile.items():
-        yield f"If {what} during the procedure: {'; '.join(other.failures or other.left) or 'no change is lost'}."
+        outcome = "; ".join(other.failures or other.left) or "no change is lost"
+        yield f"If {disturbance(what)} during the procedure: {outcome}."
 
 
 def _write(name: str, scenario: Scenario) -> None:

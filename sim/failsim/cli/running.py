@@ -118,7 +118,11 @@ def run(
     elif alone:
         if guess and not ask(verdicts[0]):
             return 0
-        show(verdicts[0], console(), verbose=verbose, notes=_other_timings(loaded), token=verbose or seed is not None)
+        notes = _other_timings(loaded)
+        if not loaded[0].steps:
+            hint = f"failsim runbook SCRIPT --cluster {scenarios[0]}"
+            notes.insert(0, f"This file has no steps. To check a script against this cluster, run: {hint}")
+        show(verdicts[0], console(), verbose=verbose, notes=notes, token=verbose or seed is not None)
     else:
         show_total(verdicts, console(), _other_timings(loaded))
     return status(verdicts)

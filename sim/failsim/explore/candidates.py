@@ -11,6 +11,7 @@ from failsim.explore.effects import Kind, Run, changes_cluster
 from failsim.history.events import Change, ResourceState
 from failsim.history.verdict import Fate
 from failsim.judge.machine_keys import is_machine_wide
+from failsim.judge.telling import joined
 from failsim.judge.tool import Tool
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.registry import KeyPath, as_typed, physical
@@ -164,7 +165,7 @@ class Candidates:
             for keep in (True,) if done else (False, True):
                 made = self._sent(gone, there, keep=keep)
                 if made is not None:
-                    summary = f"{'also ' * keep}run {{lines}} on {', '.join(there)}"
+                    summary = f"{'also ' * keep}run {{lines}} on {joined(there)}"
                     barrier = self.barriers.to_rename([at for at in made if REMOTE.search(lines[at])], follow=False)
                     yield Candidate(procedure.instead(made), summary, tuple(gone), barrier=barrier)
 

@@ -127,14 +127,15 @@ class _Search:
             return ""
         if wiping_lines(best.run):
             return "New-Item -Force deletes the contents of the existing key, and a fix would make that permanent"
+        if all(write.fate is Fate.REJECTED for write in lost):
+            unsolved = self.rejected or self.effort <= 0  # a barrier to moving the edit does not explain the failure
+            return "the rejected command must be corrected by hand" if unsolved else "the command fails on every node"
         if self.effort <= 0:
             return "the search for a fix reached its limit"
         if self.rejected:
             return "; ".join(list(dict.fromkeys(self.rejected))[:2])
         if any(write.fate is Fate.UNPROTECTED and write.doubt for write in lost):
             return "the key may be misspelled, so the change is not copied to other nodes"
-        if all(write.fate is Fate.REJECTED for write in lost):
-            return "the command fails on every node"
         return "moving the edit, running it on another node, and re-adding the checkpoint all still lose the change"
 
     def _safe_changes(self, start: _Version) -> Iterator[_Version | None]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from failsim.judge.telling import choice, seconds
-from failsim.scenario.model import App, At, Do, Fault, Scenario, Script
+from failsim.scenario.model import App, At, Do, Fault, FaultKind, Scenario, Script
 
 
 def told(scenario: Scenario, choices: Mapping[str, int]) -> tuple[str, ...]:
@@ -26,9 +26,9 @@ def _lines(scenario: Scenario, choices: Mapping[str, int]) -> Iterator[str]:
                 yield f"step {index} ({step.label or _what(step.act)}) comes {when}"
             case ["may", index, _] if index.isdecimal() and int(index) <= len(scenario.may):
                 if f"may/{index}/at/1" not in choices:
-                    yield f"'{_what(scenario.may[int(index) - 1].act)}' happens at 0 s"
+                    yield f"{_happens(scenario.may[int(index) - 1].act)} at 0 s"
             case ["may", index, "at", _] if index.isdecimal() and int(index) <= len(scenario.may):
-                yield f"'{_what(scenario.may[int(index) - 1].act)}' happens at {time}"
+                yield f"{_happens(scenario.may[int(index) - 1].act)} at {time}"
             case ["order", _, *_, _]:
                 yield "simultaneous events happen in a different order"
             case ["owner", *group, _]:
@@ -57,6 +57,15 @@ def axis(scenario: Scenario, name: str) -> dict[str, str | bool]:
             again = f" (occurrence {count})" * (count != "1")
             return {"name": f"'{_what(scenario.may[int(index) - 1].act)}'{again}", "instant": True}
     return {"name": choice(name), "instant": False}
+
+
+def _happens(act: Do | Fault) -> str:
+    match act:
+        case Fault(kind=FaultKind.CRASH, node=str(node)):
+            return f"{node} crashes"
+        case Fault(kind=FaultKind.FAIL, resource=str(resource)):
+            return f"{resource} fails"
+    return f"'{_what(act)}' happens"
 
 
 def _what(act: Do | App | Script | Fault) -> str:

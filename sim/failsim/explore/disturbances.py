@@ -20,6 +20,7 @@ from failsim.explore.replay import Told, tell
 from failsim.history import events
 from failsim.history.expect import Invariant
 from failsim.history.verdict import Fate
+from failsim.judge.telling import MOVES
 from failsim.scenario.command import Command, GroupVerb, OnGroup, RegistryRequest, Shell
 from failsim.scenario.document import compose
 from failsim.scenario.loader import loads
@@ -76,7 +77,7 @@ def _acts(scenario: Scenario, policy: Policy | None) -> Iterator[tuple[str, Faul
     for name in resources:
         yield f"{name} fails", Fault(FaultKind.FAIL, resource=name)
     for group in dict.fromkeys(plan.resources[name].group for name in resources):
-        yield f"somebody moves {group}", Do((_move(plan, group),))
+        yield f"{MOVES}{group}", Do((_move(plan, group),))
 
 
 def _touched(scenario: Scenario, told: Told) -> tuple[list[str], list[str]]:

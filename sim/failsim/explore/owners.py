@@ -20,7 +20,8 @@ from failsim.history import events
 from failsim.history.account import STOPPED
 from failsim.judge.command_line import LineWriter, Quoted, expanded_in
 from failsim.judge.conditions import OtherOwner, OwnerCondition
-from failsim.judge.verdict import Verdict
+from failsim.judge.telling import joined, line_ranges
+from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.quoting import TargetShell, quote_powershell
 from failsim.registry import physical
 from failsim.scenario.document import compose
@@ -137,8 +138,7 @@ def _problem(
         write = None if failure.write is None else verdict.writes[failure.write]
         if write is None or write.fate.survives:
             return OtherOwner(node, False, ": ".join(filter(None, (failure.name, failure.why))))
-        cause = f" ({write.cause})" if write.cause else ""
-        return OtherOwner(node, False, f"{write.location} is {write.fate}{cause}")
+        return OtherOwner(node, False, _losses(verdict))
     stopped = _stops_before_any_change(verdict)
     if verdict.passed is None and not stopped:
         return OtherOwner(node, None, verdict.undecided[0])
@@ -148,6 +148,20 @@ def _problem(
     if checked is None or checked.passed or (stopped and _only_stops(checked)):
         return None
     return OtherOwner(node, checked.passed, (checked.failures or checked.left)[0])
+
+
+def _losses(verdict: Verdict) -> str:
+    """The lines of all changes that fail, grouped by fate and cause."""
+    outcomes: dict[str, list[WriteVerdict]] = {}
+    for each in verdict.writes:
+        if not each.survives:
+            outcomes.setdefault(f"{each.fate} ({each.cause})" if each.cause else str(each.fate), []).append(each)
+    parts = []
+    for outcome, writes in outcomes.items():
+        lines = {write.location.main_line for write in writes if write.location is not None}
+        where = f" on {line_ranges(lines)}" if lines else ""
+        parts.append(f"the changes{where} are {outcome}" if len(writes) > 1 else f"the change{where} is {outcome}")
+    return joined(parts)
 
 
 def _stops_before_any_change(verdict: Verdict) -> bool:

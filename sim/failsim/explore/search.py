@@ -327,7 +327,7 @@ def left_over(forks: int, reasons: dict[str, int], at_most: int, ended: str | No
     """What a search has not decided, a line each. `ended`: what ended it, where it was not its number of schedules."""
     forks = max(forks, ended is not None)  # the way that was being taken is one
     why = ended or f"--at-most {at_most} was reached"
-    beyond = [f"the search stopped early ({why}), leaving {_count(forks)} unexplored"] if forks else []
+    beyond = [f"the search stopped early ({why}), so some timings were not checked"] if forks else []
     return (*beyond, *(f"the search skipped {_count(times)}, because {reason}" for reason, times in reasons.items()))
 
 

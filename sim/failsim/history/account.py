@@ -45,6 +45,9 @@ DECLARED = "declared harmless"
 STOPPED = "stopped"
 """The code of an entry whose command did not run because an error or `exit` with an error code came first."""
 
+MISSING_INPUT = "missing-input"
+"""The code of an entry for a mandatory parameter without a value. The rest of the run uses an empty value."""
+
 
 class Status(StrEnum):
     """Why a command is in the account. Commands that were executed and modelled are in the history instead."""

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from failsim.history import events
 from failsim.registry import as_typed
 
 MANY = 10
 """More than this of a kind are nothing that people type or read one by one."""
+
+MOVES = "somebody moves "
+"""The start of the JSON key of a disturbance that moves a role."""
 
 DEFAULT_TIMING = "the default timing (as in 'failsim run')"
 
@@ -49,6 +52,25 @@ def _occurrence(count: str) -> str:
 def enumerated(names: Sequence[str]) -> str:
     """The names; of many the first, and how many more."""
     return ", ".join(names) if len(names) <= MANY else f"{names[0]} and {len(names) - 1:,} more"
+
+
+def joined(names: Sequence[str]) -> str:
+    """`A`, `A and B`, or `A, B and C`."""
+    return " and ".join(filter(None, (", ".join(names[:-1]), *names[-1:])))
+
+
+def line_ranges(numbers: Iterable[int]) -> str:
+    """`line 3` or `lines 3-5, 8`. Of many ranges, only the first are listed."""
+    known = set(numbers)
+    firsts, lasts = ([each for each in sorted(known) if each + side not in known] for side in (-1, 1))
+    spans = [str(first) if first == last else f"{first}-{last}" for first, last in zip(firsts, lasts, strict=True)]
+    more = f" and {sum(each > lasts[MANY - 1] for each in known):,} more" if len(spans) > MANY else ""
+    return f"line{'s' * (len(known) > 1)} {', '.join(spans[:MANY])}{more}"
+
+
+def disturbance(key: str) -> str:
+    """The readable name of a disturbance, whose JSON key is `key`."""
+    return f"{key.removeprefix(MOVES)} is moved" if key.startswith(MOVES) else key
 
 
 def place(event: events.Write) -> str:

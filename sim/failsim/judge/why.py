@@ -97,7 +97,7 @@ def _unprotected(monitor: Monitor, event: events.Write) -> str:
     others = [node for node in owners(monitor, event) if node != event.node]
     without = lacking(monitor, event)
     if 0 < len(without) < len(others) and event.node not in without:
-        return f"No checkpoint covers {as_typed(event.key)}, and the change is missing on {' and '.join(without)}."
+        return f"No checkpoint covers {as_typed(event.key)}, and the change is not made on {' and '.join(without)}."
     alone = f"the change exists only on {event.node} and does not follow a failover"
     if monitor.covering(event):
         return f"No checkpoint covers {as_typed(event.key)} at the end, so {alone}."

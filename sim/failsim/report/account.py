@@ -61,8 +61,8 @@ def without_writes(verdict: Verdict) -> str:
     return "No line changes the registry, so a failover has nothing to revert."
 
 
-def depends(condition: OwnerCondition) -> str:
-    """The text of an owner condition, without its guard."""
+def depends(condition: OwnerCondition, *, passed: bool = True) -> str:
+    """The text of an owner condition, without its guard. `passed`: whether the overall result is a pass."""
     role, untried = condition.role, enumerated(list(condition.untried)) if condition.untried else ""
     if not condition.others:
         return f"Not checked with {untried} as the owner of {role}. Add --any-owner to check every node."
@@ -70,8 +70,8 @@ def depends(condition: OwnerCondition) -> str:
     for each in condition.others:
         alike.setdefault((each.passed, each.why), []).append(each.node)
     others = (
-        f"If {' or '.join(nodes)} owns it, {'the result is inconclusive: ' * (passed is None)}{why.removesuffix('.')}."
-        for (passed, why), nodes in alike.items()
+        f"If {' or '.join(nodes)} owns it, {'the result is inconclusive: ' * (result is None)}{why.removesuffix('.')}."
+        for (result, why), nodes in alike.items()
     )
     shell = "PowerShell" if condition.shell is TargetShell.POWERSHELL else "cmd.exe"
     fix = (
@@ -79,7 +79,8 @@ def depends(condition: OwnerCondition) -> str:
         if condition.is_script
         else "To avoid that, add this line above the changes, and remove any fixed node name:"
     )
-    return " ".join((f"The procedure passes if {condition.owner} owns {role}.", *others, fix))
+    start = "The procedure passes if" if passed else "This check assumes that"
+    return " ".join((f"{start} {condition.owner} owns {role}.", *others, fix))
 
 
 def in_a_line(condition: OwnerCondition) -> str:

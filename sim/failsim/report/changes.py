@@ -68,7 +68,9 @@ def _ending(verdict: Verdict, write: WriteVerdict, restored: dict[int, object]) 
             return f" {_reverts(event, data, future=True)}"
         case Fate.UNPROTECTED:
             nodes = enumerated(lacking(verdict.monitor, event))
-            return f" {'still exists' if deletes else 'is missing'} on {nodes}" if nodes else " is not in a checkpoint"
+            if not nodes:
+                return " is not in a checkpoint"
+            return f" still exists on {nodes}" if deletes else f": this change is not made on {nodes}"
         case Fate.SUPERSEDED:
             by = None if course.replaced is None else verdict.monitor.locations.get(course.replaced.command)
             return f" is changed again {'later' if by is None else f'on {by}'}"

@@ -95,7 +95,8 @@ def as_lines(found: Iterable[Finding], file: str) -> Iterator[str]:
     """`change.ps1:14:1: lost: ...`, as compilers write it."""
     for each in found:
         where, line, message = placed(each.location, each.message, file)
-        yield f"{where}:{line}:1: {'note: ' * (each.rule in (ASSUMED, OWNER))}{each.rule}: {message}"
+        rule = "not analyzed" if each.rule == NOT_RUN else each.rule  # the SARIF rule ID stays not-run
+        yield f"{where}:{line}:1: {'note: ' * (each.rule in (ASSUMED, OWNER))}{rule}: {message}"
 
 
 def as_sarif(found: Sequence[Finding], file: str, noted: Sequence[Finding] = ()) -> dict[str, Any]:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby
 from typing import NamedTuple
 
-from failsim.history.account import Entry, Location
+from failsim.history.account import MISSING_INPUT, Entry, Location
 from failsim.judge.expectations import Subject
 from failsim.judge.telling import MANY
 from failsim.judge.verdict import Verdict
@@ -47,9 +48,12 @@ def failing_rows(verdict: Verdict) -> Iterator[Row]:
 
 
 def surviving_rows(verdict: Verdict) -> Iterator[Row]:
-    """The changes that survive."""
+    """The changes that survive, unless their line was not analyzed or an input is missing."""
+    if any(each.code == MISSING_INPUT for each in verdict.unresolved):
+        return
+    unresolved = {each.location for each in verdict.unresolved}
     for write, location, outcome, text in described(verdict):
-        if write.survives:
+        if write.survives and location not in unresolved:
             yield Row(location, outcome, text, STYLES[write.fate])
 
 
@@ -89,16 +93,15 @@ class Listing:
 
     def entries(self, kind: str, entries: Iterable[Entry]) -> None:
         """Print every command of an account, and below neighbors that share them, the reason and the remedy."""
-        groups: dict[tuple[str, str], dict[Row, None]] = {}
-        for each in entries:
-            groups.setdefault((each.why, each.remedy), {})[Row(each.location, kind, each.text)] = None
-        for (why, remedy), rows in groups.items():
-            for row in rows:
+        ordered = sorted(entries, key=lambda each: (each.location.main_line, each.location.file, each.location.line))
+        unique = dict.fromkeys(((each.why, each.remedy), Row(each.location, kind, each.text)) for each in ordered)
+        for (why, remedy), group in groupby(unique, key=lambda each: each[0]):
+            for _, row in group:
                 self._row(row)
             say(self._out, f"Reason: {why}", indent=2, hang=2)
             if remedy:  # it may contain an option to copy
                 self._out.print(Text(printable(f"  Hint: {remedy}", self._out)), soft_wrap=True)
-        if groups:
+        if ordered:
             self._out.print()
 
     def _row(self, row: Row) -> None:

@@ -15,6 +15,8 @@ from failsim.report import account
 from failsim.report.checked import Checked
 from failsim.report.summary import counted
 
+_ONE_TIMING = "only one timing is possible"
+
 
 def procedure_summary(verdict: Verdict, conditions: Sequence[OwnerCondition] = ()) -> str:
     """The summary of one run of a procedure, such as `2 of 3 registry changes are lost.`"""
@@ -40,14 +42,21 @@ def check_summary(result: Checked, disturbed: Mapping[str, Checked], conditions:
     if passed:
         subject = "all registry changes survive" if any(each.writing for each in checks) else "no registry key changes"
         every = f"every possible timing{' and disturbance' * bool(disturbed)} ({total:,} checked)"
-        parts = [f"{subject} in {every}{_if_owned(conditions)}", *_not_reached(result.not_reached)]
+        if total == 1:
+            parts = [f"{subject}{_if_owned(conditions)}", _ONE_TIMING]
+        else:
+            parts = [f"{subject} in {every}{_if_owned(conditions)}"]
+        parts += _not_reached(result.not_reached)
     elif passed is None:
         parts = [*open_, f"no failure was found in {counted(total, 'timing')}"]
     elif result.passed is False:
         always = result.complete and all(each.schedules == result.schedules for each in result.failing)
         when = "in every possible timing" if always else "in at least one timing"
         failures = " and ".join(_failures(result.shortest)) if result.shortest else "the procedure fails"
-        parts = [f"{failures} {when} ({result.schedules:,} checked)", *open_]
+        if always and result.schedules == 1 and not disturbed:
+            parts = [failures, _ONE_TIMING, *open_]
+        else:
+            parts = [f"{failures} {when} ({result.schedules:,} checked)", *open_]
     else:
         failing = sum(each.passed is False for each in disturbed.values())
         parts = [f"the procedure can fail under {failing} of {counted(len(disturbed), 'disturbance')}", *open_]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
@@ -10,7 +11,7 @@ from failsim.history.account import Entry
 from failsim.judge.advice import Advice
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import combined
-from failsim.judge.telling import enumerated
+from failsim.judge.telling import disturbance, enumerated, line_ranges
 from failsim.judge.verdict import Verdict
 from failsim.report import account, terminal
 from failsim.report.check import bounds
@@ -76,6 +77,7 @@ def show_checked(
     """Print the result of `--check`. `verdict` is the run with the default timing."""
     listing, tokens = Listing(context.file, out, verbose=context.verbose), Tokens(out, verbose=context.verbose)
     checks = (result, *disturbed.values())
+    disturbed = {disturbance(what): each for what, each in disturbed.items()}
     passed, shown = combined(*(each.passed for each in checks)), result.shortest or verdict
     _timeline(shown, context, out)
     if passed and result.uniform:
@@ -83,13 +85,16 @@ def show_checked(
     rows = list(_rows(result))
     listing.changes(rows)
     _shortest(result, out)
+    for line in result.unfinished:
+        say(out, f"Incomplete check: {line}", style="yellow", hang=2)
     _disturbances(disturbed, rows, listing, out)
     unresolved = {(entry.location, entry.text): entry for each in checks[:0:-1] for entry in each.unresolved}
     known = {(entry.location, entry.text) for entry in result.unresolved}
     _account(listing, shown, result.unresolved, result.not_reached)
-    listing.entries("not analyzed after a disturbance", (each for at, each in unresolved.items() if at not in known))
+    added = (each for at, each in unresolved.items() if at not in known)
+    listing.entries("not analyzed after a simulated failure", added)
     _unfinished(result, disturbed, out)
-    _fix(shown, context, out)
+    _fix(shown, context, out, passed=bool(passed))
     _assumptions(verdict, [entry for each in checks for entry in each.assumptions], context, out)
     for line in bounds(result.bounds if context.verbose else {"windows": {}, "may": result.bounds["may"]}):
         say(out, f"Checked: {line}", style="dim", hang=2)
@@ -142,18 +147,24 @@ def _disturbance(what: str, result: Checked, same: Iterable[str], out: Console) 
         None: ("inconclusive", "yellow"),
     }[result.passed]
     say(out, f"If {what}: {outcome} ({counted(result.schedules, 'timing')} checked).", style=style, hang=2)
+    for line in result.unfinished:
+        say(out, f"Incomplete check: {line}", style="yellow", indent=2, hang=2)
     if result.skipping:
-        say(out, f"In some timings, no change is made by {enumerated(result.skipping)}.", indent=2, hang=2)
+        say(out, f"In some timings, {_without_change(result.skipping)}.", indent=2, hang=2)
+
+
+def _without_change(labels: Sequence[str]) -> str:
+    """`lines 7-9 make no change`, for the labels of those lines."""
+    numbers = [int(found[1]) for label in labels if (found := re.fullmatch(r"line (\d+)", label))]
+    names = line_ranges(numbers) if len(numbers) == len(labels) else enumerated(labels)
+    return f"{names} make{'s' * (len(labels) == 1)} no change"
 
 
 def _unfinished(result: Checked, disturbed: Mapping[str, Checked], out: Console) -> None:
-    """What the search did not explore, and how to let it finish."""
-    named = {"": result} | {f" (if {what})": other for what, other in disturbed.items()}
-    for where, each in named.items():
-        for line in each.unfinished:
-            say(out, f"Incomplete check{where}: {line}", style="yellow", hang=2)
-    if any(each.unfinished and not each.interrupted for each in named.values()):
-        say(out, "To finish the check, raise --at-most or --within, or narrow --pace.", style="yellow", hang=2)
+    """How to let an incomplete search finish."""
+    if any(each.unfinished and not each.interrupted for each in (result, *disturbed.values())):
+        hint = "To finish the check, raise --at-most or --within, or use a smaller --pace range."
+        say(out, hint, style="yellow", hang=2)
 
 
 def _timeline(verdict: Verdict, context: Context, out: Console) -> None:
@@ -168,12 +179,12 @@ def _account(listing: Listing, verdict: Verdict, unresolved: Iterable[Entry], no
     listing.changes(warning_rows(verdict))
 
 
-def _fix(verdict: Verdict, context: Context, out: Console) -> None:
+def _fix(verdict: Verdict, context: Context, out: Console, *, passed: bool = True) -> None:
     """Warnings about the end state, and then the fix or the owner guard."""
     for line in terminal.end_state(verdict):
         say(out, f"Warning: {line}", style="yellow", hang=2)
     show_talk(context.talk, out)
-    terminal.show_conditions(context.conditions, out)
+    terminal.show_conditions(context.conditions, out, passed=passed)
     if context.recommended:
         say(out, context.recommended, style="bold", hang=2)
     elif not context.conditions:

@@ -97,15 +97,16 @@ def subtitle(verdict: Verdict) -> str:
     begin = verdict.begin
     seed = "" if begin.seed is None else f", seed {begin.seed}"
     file = f"{verdict.file}: " if verdict.file else ""
-    settings = f"profile {begin.profile}, policy {begin.policy}{seed}"
+    policy = "" if begin.policy == "overwrite" else f", policy {begin.policy}"
+    settings = f"profile {begin.profile}{policy}{seed}"
     nodes = f"{len(begin.nodes)} node{'s' * (len(begin.nodes) > 1)}"
     return f"{file}{nodes}, {settings}, {clock(verdict.ended_at)} simulated"
 
 
-def show_conditions(conditions: Iterable[OwnerCondition], out: Console) -> None:
+def show_conditions(conditions: Iterable[OwnerCondition], out: Console, *, passed: bool = True) -> None:
     """The owners on which a pass depends, each with the guard to add."""
     for condition in conditions:
-        say(out, account.depends(condition), style="yellow", hang=2)
+        say(out, account.depends(condition, passed=passed), style="yellow", hang=2)
         if condition.others:
             command(out, condition.guard, indent=4)
 
@@ -232,13 +233,15 @@ def timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
     shared = SHARED if verdict.begin.profile == "wsfc" else QUORUM
     found = _rows(verdict.history, fates, verbose=verbose)
     rows = [(at, lane or shared, text, style) for at, lane, text, style in found]
+    if not rows:
+        return
     lanes = [*verdict.begin.nodes, shared]
     if out.width < max(NARROW, 12 + 16 * len(lanes)):
         for at, lane, text, style in rows:
             say(out, f"{clock(at)} {lane}: {text}", style=style, hang=4)
         return
     table = Table(box=None, padding=(0, 1), pad_edge=False, show_edge=False, expand=False)
-    times = max(len("time"), *(len(clock(at)) for at, *_ in rows)) if rows else len("time")
+    times = max(len("time"), *(len(clock(at)) for at, *_ in rows))
     width = -(-(out.width - times) // len(lanes)) - 2  # a blank on each side; the last lane takes what is left
     widths = dict.fromkeys(lanes, width) | {shared: out.width - times - len(lanes) * 2 - width * (len(lanes) - 1)}
     table.add_column("time", justify="right", style="dim", no_wrap=True, width=times)

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from failsim.history.account import MISSING_INPUT
 from failsim.shells.machine import PassOver
 from failsim.shells.powershell import computing, members, operators, values
 from failsim.shells.powershell.compiling import Code, Doubt, Parameter
@@ -104,7 +105,7 @@ def _ask_for(shell: Shell, frame: Run, name: str) -> None:
     """PowerShell asks whoever starts a script for what it must be given; a function has been refused before."""
     if frame.scope.variables.pop(f"*missing {name.lower()}", False):
         text = f"mandatory parameter -{name} has no value"
-        why = Reason(text, f"add '-- -{name} VALUE' to the end of the failsim command")
+        why = Reason(text, f"add '-- -{name} VALUE' to the end of the failsim command", MISSING_INPUT)
         shell.frames.append(Then("nothing", [], PassOver(shell.line(), f"param(${name})", why)))
 
 
