@@ -42,7 +42,7 @@ def fix_options(command: Callable[..., int]) -> Callable[..., int]:
     for option in (
         click.option("--diff", is_flag=True, help="With --fix: print a unified diff instead of the corrected script."),
         click.option("--out", "fix_out", metavar="FILE", help="With --fix: write the corrected script to FILE."),
-        click.option("--fix", "fixes", is_flag=True, help="Print a corrected script that failsim has checked."),
+        click.option("--fix", "fixes", is_flag=True, help="Verify and print a corrected script."),
     ):
         command = option(command)
     return command
