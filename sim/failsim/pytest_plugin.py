@@ -62,7 +62,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini(
         "failsim_scenarios", "Scenario files, as globs or folders relative to the rootdir.", type="args", default=[]
     )
-    parser.addini("failsim_verdicts", "Folder for the saved results that --failsim-update writes.", default="reports/verdicts")
+    parser.addini("failsim_verdicts", "Folder for the results that --failsim-update saves.", default="reports/verdicts")
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -179,9 +179,7 @@ def blame(
     )
 )
 @click.argument("scenario")
-@click.option(
-    "--at-most", type=click.IntRange(min=1), metavar="N", help="Stop after N timings (default: 100000)."
-)
+@click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="Stop after N timings (default: 100000).")
 @options.within
 @options.jobs_searching
 @options.searched

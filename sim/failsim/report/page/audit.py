@@ -80,10 +80,7 @@ def _differs(each: Coverage) -> str:
 def _gaps(found: list[str]) -> str:
     if not found:
         return ""
-    return (
-        '<section class="panel"><h2>Not checked</h2>'
-        f'<ul class="why">{_items(found)}</ul></section>\n'
-    )
+    return f'<section class="panel"><h2>Not checked</h2><ul class="why">{_items(found)}</ul></section>\n'
 
 
 def _items(lines: Iterable[str]) -> str:
