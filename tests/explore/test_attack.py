@@ -58,7 +58,7 @@ def test_a_fault_is_tried_until_the_run_ends() -> None:
 @pytest.mark.parametrize(
     ("choices", "said"),
     [
-        ("{may/1/1: 1, may/1/at/1: 10min}", "comes after the end of the run"),
+        ("{may/1/1: 1, may/1/at/1: 10min}", "is after the end of the run"),
         ("{may/2/1: 1}", "does not vary in this scenario"),
     ],
 )

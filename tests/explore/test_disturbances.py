@@ -35,10 +35,10 @@ def test_somebody_may_move_the_group_at_any_time() -> None:
 @pytest.mark.parametrize(
     ("entry", "problem"),
     [
-        ("{do: 'reg delete HKLM\\SOFTWARE\\R /f'}", "'may' takes commands to the cluster"),
-        ("{node: A}", "either 'fault' or 'do'"),
-        ("{do: Get-Cluster, fault: crash}", "either 'fault' or 'do'"),
-        ("{do: Get-Cluster, node: A}", "'on' says where a command is typed"),
+        ("{do: 'reg delete HKLM\\SOFTWARE\\R /f'}", "'may' accepts only cluster operations"),
+        ("{node: A}", "exactly one of 'fault' or 'do'"),
+        ("{do: Get-Cluster, fault: crash}", "exactly one of 'fault' or 'do'"),
+        ("{do: Get-Cluster, node: A}", "use 'on' for a command's node"),
     ],
 )
 def test_what_may_does_not_take(entry: str, problem: str) -> None:

@@ -23,7 +23,7 @@ class Service(NamedTuple):
     @property
     def text(self) -> str:
         """The file as the page shows it."""
-        found = re.search(rf"As `{re.escape(self.file)}`:\n\n```yaml\n(.*?)```", PAGE, re.DOTALL)
+        found = re.search(rf"Save this file as `{re.escape(self.file)}`:\n\n```yaml\n(.*?)```", PAGE, re.DOTALL)
         assert found is not None, f"the page shows no {self.file}"
         return found[1]
 
