@@ -47,3 +47,12 @@ def test_a_mistake_gets_a_hint(
     code, _, err = called(capsys, *arguments)
     assert code == 2
     assert hint in err
+
+
+def test_check_with_a_script_and_a_cluster_points_to_runbook(capsys):
+    from failsim.cli import main
+
+    with pytest.raises(SystemExit) as ended:
+        main(["check", "change.ps1", "--cluster", "cluster.yaml"])
+    assert ended.value.code == 2
+    assert "failsim runbook SCRIPT --cluster FILE" in capsys.readouterr().err

@@ -29,7 +29,7 @@ GROUPS = {
     "Work with a real cluster": {
         "collector": ("auditing", "Print a read-only PowerShell script that collects cluster data"),
         "audit": ("auditing", "Find registry settings that the next failover will revert"),
-        "import": ("importing", "Convert a collected cluster to a scenario file"),
+        "import": ("importing", "Convert collected cluster data to a scenario file"),
         "hive": ("hive", "Show, compare and convert registry hives and .reg files"),
     },
     "Simulate a scenario (a YAML file with a cluster, steps and failures)": {

@@ -87,6 +87,8 @@ def _usage_message(error: click.ClickException, words: Sequence[str]) -> str:
         for word in words:
             if option := meant_option(word, error.ctx):
                 return f"unknown option {word!r}; did you mean '{option}'?"
+    if isinstance(error, click.NoSuchOption) and error.option_name == "--cluster":
+        return "this command has no --cluster option; to check a script, use 'failsim runbook SCRIPT --cluster FILE'"
     return error.format_message().rstrip(".")
 
 

@@ -191,7 +191,7 @@ def blame(
     "windows",
     multiple=True,
     metavar="WINDOW",
-    help="Show at which times in this range a change is lost. Use it twice for a two-dimensional map.",
+    help="Show the times in WINDOW at which a change is lost. Use it twice for a two-dimensional map.",
 )
 @click.option("--page", metavar="FILE", help="Write an HTML report with the simplest run for each outcome.")
 @verbose_option

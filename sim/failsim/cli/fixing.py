@@ -107,7 +107,7 @@ def _deliver(file: str, data: bytes, saved: Saved, made: str, out: str | None, *
         encoded = data if made == saved.text and not saved.is_mail else saved.encode(made)
     except UnicodeEncodeError as error:
         character = error.object[error.start]
-        fail(f"{file}: the fix needs the character {character!r}, which its encoding cannot store; save it as UTF-8")
+        fail(f"{file}: this file's encoding cannot store {character!r}, which the fix needs; save the file as UTF-8")
     if out is not None:
         write(out, encoded)
     if diff:

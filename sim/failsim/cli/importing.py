@@ -48,7 +48,7 @@ def load_cluster(name: str, profile: str | None = None) -> Scenario:
 @click.argument("cluster", metavar="CLUSTER")
 @click.option("--out", metavar="FILE", required=True, help="The scenario file to create (.yaml).")
 def import_(cluster: str, out: str) -> None:
-    """Convert a collected cluster to a scenario file.
+    """Convert collected cluster data to a scenario file.
 
     CLUSTER is the folder that the collector script writes, or any other input that 'failsim audit' accepts. The
     scenario has the cluster's roles on their current owner nodes, and each node's registry. Add steps to it, or pass

@@ -32,7 +32,7 @@ def _micros(_context: click.Context, option: click.Parameter, text: str | None) 
 
 
 scenarios = click.argument("scenarios", nargs=-1, required=True, metavar="SCENARIO...")
-seed = click.option("--seed", type=int, help="Choose timings and optional faults at random, using this seed.")
+seed = click.option("--seed", type=int, help="Choose timings and the faults under 'may:' at random, using this seed.")
 policy = click.option(
     "--policy",
     type=click.Choice(POLICIES),

@@ -118,7 +118,7 @@ def _variables(_context: click.Context, _option: click.Parameter, given: tuple[s
     multiple=True,
     help="Assume that an unsupported command does not change the registry, a service or the cluster. Repeatable.",
 )
-@click.option("--any-owner", is_flag=True, help="Require a pass with every possible owner node of the affected roles.")
+@click.option("--any-owner", is_flag=True, help="Pass only if the changes survive whichever node owns the roles.")
 @click.option("--check", "every", is_flag=True, help="Check every possible timing instead of one.")
 @click.option(
     "--disturbed",
@@ -138,7 +138,7 @@ def _variables(_context: click.Context, _option: click.Parameter, given: tuple[s
 @fix_options
 @click.option("--timeline", is_flag=True, help="Also show the timeline of commands and cluster events.")
 @click.option("--verbose", is_flag=True, help="List every change, and print the replay token of a failure.")
-@click.option("--format", "form", type=click.Choice(["lines", "sarif"]), help="Print findings for editors and CI.")
+@click.option("--format", "form", type=click.Choice(["lines", "sarif"]), help="Print one line per finding, or SARIF.")
 @options.as_json
 def runbook(
     file: str,
@@ -174,7 +174,7 @@ def runbook(
     runs on your computer or cluster: failsim simulates the commands, and then a power loss on the owner node.
 
     ARGUMENTS after '--' are passed to the script. To skip one unsupported line, put the comment 'failsim: harmless'
-    on or above it. If CLUSTER is a scenario, its 'steps' and 'expect' are ignored.
+    on or above it. If the --cluster file is a scenario, its 'steps' and 'expect' are ignored.
 
     Exit code 0 (PASS): every change survives. 1 (FAIL): a change does not survive, or a command is rejected.
     2: invalid input. 3 (INCONCLUSIVE): a line could not be analyzed, or --check did not finish.

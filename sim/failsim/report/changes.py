@@ -64,7 +64,7 @@ def _ending(verdict: Verdict, write: WriteVerdict, restored: dict[int, object]) 
         case Fate.STRANDED:
             data = _checkpoint_data(verdict, write)
             if data is _UNKNOWN or data == data_of(event):
-                return " does not follow a failover"
+                return " is not applied on the new owner node after a failover"
             return f" {_reverts(event, data, future=True)}"
         case Fate.UNPROTECTED:
             nodes = enumerated(lacking(verdict.monitor, event))

@@ -118,7 +118,7 @@ def _restore(verdict: Verdict, course: Course, resource: str, cause: Cause) -> t
         subject = line.capitalize() if line.startswith("line ") else line
         return (f"{subject} brings {name} online{there}, and {restores}.",)
     if undone is None and cause is not Cause.RESTORE_FAILED:
-        return (f"Wherever {resource} next comes online, the cluster restores its old checkpoint.",)
+        return (f"The next time {resource} comes online, on any node, the cluster restores its old checkpoint.",)
     if isinstance(undone, events.HiveReverted) and cause is not Cause.UNFLUSHED:
         return (f"The only copy is lost when {node} loses {'power' if undone.to == 'flush' else 'its disk'}.",)
     return ()

@@ -102,7 +102,7 @@ UNMODELLED: dict[str, dict[str, str]] = {
     },
     "Set-ClusterQuorum": dict.fromkeys(
         ("CloudWitness", "AccountName", "Endpoint", "AccessKey"),
-        "use -FileShareWitness, which votes like a cloud witness",
+        "use -FileShareWitness, which has the same effect on quorum",
     ),
     "Add-ClusterCheckpoint": dict.fromkeys(
         ("CryptoCheckpointName", "CryptoCheckpointType", "CryptoCheckpointKey"), _CRYPTO

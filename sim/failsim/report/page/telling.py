@@ -112,7 +112,7 @@ def sentence(event: AnyEvent) -> str:
             said = {
                 "reset": "Resets the bus, which clears all reservations on the quorum disk",
                 "registered": "Registers with the witness to challenge its owner",
-                "defended": "Defends the witness and removes the challengers' registrations",
+                "defended": "Keeps its reservation on the witness disk and rejects the other nodes' claims",
                 "preempted": "Takes over the witness, because its owner did not defend it",
             }
             return said.get(action, f"Requests a reservation on the quorum disk: {action}")

@@ -110,7 +110,9 @@ def checkpointed(source: Source, plan: ClusterPlan, cluster: Item, registry: dic
             if tree is None:
                 groups = cluster.value["groups"].value[resource.group].value["resources"].value[resource.name]
                 place = groups.value["checkpoints"].value[number]
-                problem = f"checkpoint '{key}': {owner} has no such key; add the key under 'registry: all:'"
+                problem = (
+                    f"checkpoint '{key}': {owner} has no such key; check the spelling, or add it under 'registry: all:'"
+                )
                 raise source.fail(place, problem)
 
 
