@@ -8,9 +8,9 @@ import signal
 import sys
 
 import pytest
-from failsim.explore.executors import cores
 from hypothesis import HealthCheck, settings
 
+from failsim.explore.executors import cores
 from tests.sizes import EXAMPLES, SIZE, SIZES
 
 # Tests start failsim hundreds of times, and where nothing is compiled for good each start takes twice as long.

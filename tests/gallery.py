@@ -11,14 +11,14 @@ import sys
 from hashlib import sha256
 from pathlib import Path
 
-import failsim
 import msgspec
+
+import failsim
 from failsim.history.verdict import Cause, Fate
 from failsim.judge.verdict import Verdict
 from failsim.report.markdown import prose
 from failsim.report.story import golden
 from failsim.report.timeline import timeline
-
 from tests.library import NAMES, ROOT, RUNBOOKS, rehearsed, scenario
 
 VERDICTS = ROOT / "reports" / "verdicts" / "scenarios"
@@ -124,6 +124,7 @@ def marks_of(svg: bytes) -> tuple[str, str]:
 def thumbnail(verdict: Verdict) -> bytes:
     """The thumbnail of a run, with its marks."""
     import matplotlib as mpl
+
     from failsim.report.figures import thumbnail as drawn
 
     return drawn(timeline(verdict), f"{drawn_from(verdict)} {mpl.__version__}")

@@ -14,6 +14,8 @@ from pathlib import Path, PureWindowsPath
 from tempfile import TemporaryDirectory
 from typing import Any
 
+from msgspec.structs import asdict, replace
+
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
 from failsim.clusters.importing import Imported, imported
@@ -43,7 +45,6 @@ from failsim.scenario.supplied import InputError, supplied
 from failsim.scenario.times import microseconds
 from failsim.scenario.words import find
 from failsim.simulated.run import begun, images_at_end
-from msgspec.structs import asdict, replace
 
 ScenarioOrPath = Scenario | str | PathLike[str]
 

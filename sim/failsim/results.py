@@ -16,8 +16,9 @@ from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import microseconds
 
 if TYPE_CHECKING:
-    from failsim.report.moment import Moment
     from matplotlib.axes import Axes
+
+    from failsim.report.moment import Moment
 
 
 class Run(Verdict):

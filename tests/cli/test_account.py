@@ -3,13 +3,13 @@
 import json
 from pathlib import Path
 
-import failsim
 import pytest
 from click.testing import CliRunner
+
+import failsim
 from failsim.cli import main
 from failsim.report.junit import junit
 from failsim.report.markdown import markdown
-
 from tests.cli.test_inputs import CLUSTER, SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
 
 TEXT = f"Send-Note\nif ($false) {{ {SET.format(1)} }}\nReset-Everything\n{SET.format(8080)}\n"

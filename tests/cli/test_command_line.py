@@ -12,14 +12,14 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import click
-import failsim
 import pytest
+from rich.console import Console
+
+import failsim
 from failsim.cli import COMMANDS, main
 from failsim.history.lines import from_lines
 from failsim.judge.verdict import Verdict
 from failsim.report.scenario_result import show
-from rich.console import Console
-
 from tests import sizes
 from tests.library import NAMES, ROOT, scenario
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import failsim
 import pytest
 
+import failsim
 from tests.cli.test_command_line import called
 from tests.library import FILES, ROOT, RUNBOOKS, scenario
 

@@ -12,8 +12,9 @@ import sys
 import zipfile
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.api import write_imported
 from failsim.cli import main
 from failsim.clusters import folder as collected_folder

@@ -6,8 +6,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from failsim.cli import main
 
+from failsim.cli import main
 from tests.cli.test_command_line import EDIT, TIDY, called
 
 

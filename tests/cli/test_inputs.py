@@ -3,9 +3,10 @@
 import json
 from pathlib import Path
 
-import failsim
 import pytest
 from click.testing import CliRunner
+
+import failsim
 from failsim.cli import main
 from failsim.shells.choosing import Form, detect
 from failsim.shells.surroundings import Surroundings, names_of

@@ -16,10 +16,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import failsim
 import pytest
-from failsim.explore.executors import processes
 
+import failsim
+from failsim.explore.executors import processes
 from tests.library import ROOT
 
 pytestmark = pytest.mark.skipif(not sys.platform.startswith("linux"), reason="asks /proc what runs")

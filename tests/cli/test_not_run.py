@@ -3,8 +3,9 @@
 import json
 import zlib
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli import main
 
 SCENARIO = r"""

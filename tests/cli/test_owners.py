@@ -3,9 +3,9 @@
 import json
 from pathlib import Path
 
-import failsim
 import pytest
 
+import failsim
 from tests.cli.test_inputs import ADD, CLUSTER, KEY, SET, folder, runbook  # noqa: F401 - the fixture
 
 EDIT = SET.format(8080)

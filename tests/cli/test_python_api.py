@@ -5,9 +5,9 @@ import pydoc
 import subprocess
 import sys
 
-import failsim
 import pytest
 
+import failsim
 from tests.library import ROOT
 
 OFFLINE = ROOT / "scenarios" / "offline-edit.yaml"

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from failsim.cli import main
 
+from failsim.cli import main
 from tests.cli.test_inputs import CLUSTER, KEY, SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
 from tests.library import ROOT
 

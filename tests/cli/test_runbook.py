@@ -8,12 +8,12 @@ import re
 import sys
 from pathlib import Path
 
-import failsim
 import pytest
-from failsim.cli import main
-from failsim.report.runbook import Context, show_runbook
 from rich.console import Console
 
+import failsim
+from failsim.cli import main
+from failsim.report.runbook import Context, show_runbook
 from tests.library import ROOT, RUNBOOKS, rehearsed, scenario
 
 CLUSTER = str(ROOT / "scenarios" / "offline-edit.yaml")

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from failsim.cli import main
 
+from failsim.cli import main
 from tests.scenario.test_tickets import CLUSTER, EDIT
 
 

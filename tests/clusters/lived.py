@@ -5,15 +5,15 @@ from __future__ import annotations
 import random
 from typing import Any
 
-import failsim
 import yaml
+from msgspec.structs import replace
+
+import failsim
 from failsim.driver.run import Run
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed
 from failsim.simulated.run import begun
-from msgspec.structs import replace
-
 from tests.clusters.collected import Found
 
 VENDOR = KeyPath.parse(r"SOFTWARE\Contoso")

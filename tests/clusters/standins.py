@@ -24,7 +24,6 @@ from failsim.driver.world import World
 from failsim.history import events
 from failsim.registry import KeyPath
 from failsim.shells.machine import Thing
-
 from tests.differential.pwsh import PWSH, require_pwsh
 
 SCRIPT = str(files("failsim").joinpath("data", "collector.ps1"))

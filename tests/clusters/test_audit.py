@@ -8,9 +8,9 @@ import shutil
 from pathlib import Path
 
 import pytest
+
 from failsim import ClusterError, audit, import_cluster, run, runbook
 from failsim.registry import EMPTY, KeyPath, Value, write_reg
-
 from tests.cli.test_command_line import called
 from tests.clusters.collected import Planted, found
 

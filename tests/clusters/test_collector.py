@@ -5,15 +5,15 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-import failsim
 import pytest
+from msgspec.structs import replace
+
+import failsim
 from failsim import audit, import_cluster
 from failsim.cli import main
 from failsim.clusters import Cluster, read_cluster
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, diff
 from failsim.simulated.run import begun
-from msgspec.structs import replace
-
 from tests import sizes
 from tests.clusters.collected import found
 from tests.clusters.lived import SERVICES, VENDOR, Lived

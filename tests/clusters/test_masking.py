@@ -9,14 +9,14 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-import failsim
 import pytest
+from msgspec.structs import replace
+
+import failsim
 from failsim.clusters import read_cluster
 from failsim.clusters.model import mask_of
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, write_reg
 from failsim.simulated.run import begun
-from msgspec.structs import replace
-
 from tests.clusters.planted import (
     APP,
     ERROR,

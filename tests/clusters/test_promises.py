@@ -9,14 +9,14 @@ import random
 from pathlib import Path
 from typing import Any
 
-import failsim
 import pytest
 import yaml
+from msgspec.structs import replace
+
+import failsim
 from failsim.api import write_imported
 from failsim.clusters import read_cluster
 from failsim.clusters.importing import imported
-from msgspec.structs import replace
-
 from tests import sizes
 from tests.clusters.lived import SERVICES, VENDOR, Lived
 from tests.clusters.test_collector import collected

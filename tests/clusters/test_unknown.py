@@ -7,10 +7,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+
 from failsim import Scenario, ScenarioError, audit, import_cluster, load, loads, run, runbook
 from failsim.registry import EMPTY, KeyPath, Value, write_hive, write_reg
 from failsim.report.page.audit import audit_page
-
 from tests.cli.test_command_line import called
 from tests.clusters.collected import stamp
 

@@ -17,6 +17,7 @@ from itertools import combinations, product
 from typing import Any
 
 import msgspec
+
 from failsim.checkpoint.files import (
     UNREADABLE,
     Contents,

@@ -25,13 +25,13 @@ from shlex import quote
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
+
 from failsim.checkpoint import store
 from failsim.checkpoint.effects import Image, Op
 from failsim.checkpoint.files import ClaimFile, ImageFile, IndexFile, UndoFile, Unreadable
 from failsim.checkpoint.store import DAMAGED, Found, Slot, Tenure
 from failsim.registry import KeyTree, RegFile, Win32
-from msgspec.structs import replace
-
 from tests.crashes.disk import Disk, Kept
 from tests.crashes.scripts import NOBODY, SCRIPTS, Acknowledged, Act, acts, intended, perform, show, tree, undo
 

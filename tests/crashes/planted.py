@@ -18,12 +18,12 @@ from typing import Any
 from unittest.mock import patch
 
 import msgspec
+
 from failsim.checkpoint import files, store
 from failsim.checkpoint.effects import Image, Op
 from failsim.checkpoint.files import UNREADABLE, FlushFile, FlushFolder, ImageFile, ReadFile
 from failsim.checkpoint.store import Slot, Tenure
 from failsim.registry import KeyTree, Win32
-
 from tests.crashes.enumerate import BrokenLawError, Enumeration, Wrap, plain, replayed, shown, smallest
 from tests.crashes.races import RACES, Race, least
 from tests.crashes.scripts import SCRIPTS, tree

@@ -18,12 +18,12 @@ from itertools import groupby
 from typing import Any
 
 import msgspec
+
 from failsim.checkpoint import store
 from failsim.checkpoint.effects import Image, Op
 from failsim.checkpoint.files import FlushFile, FlushFolder, ImageFile, UndoFile
 from failsim.checkpoint.store import Contested, Found, Tenure
 from failsim.registry import KeyTree, Win32
-
 from tests.crashes.disk import Disk
 from tests.crashes.enumerate import BrokenLawError, Wrap, drive, plain
 from tests.crashes.scripts import APP, NOBODY, Acknowledged, acts, perform, show, tree, undo

@@ -14,6 +14,7 @@ from collections.abc import Generator
 from typing import Any
 
 import msgspec
+
 from failsim.checkpoint import store
 from failsim.checkpoint.files import ImageFile
 from failsim.checkpoint.store import Contested, Found, Slot, Tenure

@@ -9,12 +9,12 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+
 from failsim.checkpoint import store
 from failsim.checkpoint.files import UNREADABLE, Unreadable
 from failsim.checkpoint.image import decode, encode
 from failsim.live import files as live_files
 from failsim.live.files import RealFiles
-
 from tests import sizes
 from tests.crashes.disk import Disk, File, Survival
 from tests.crashes.enumerate import drive, moments, plain

@@ -6,8 +6,9 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import failsim
 import pytest
+
+import failsim
 from failsim.checkpoint import store
 from failsim.checkpoint.effects import Checkpoint, Image
 from failsim.checkpoint.engine import OWN_SOURCE, SOURCE, STORE_DAMAGED
@@ -28,7 +29,6 @@ from failsim.registry import KeyPath, Win32
 from failsim.scenario.model import Scenario
 from failsim.simulated.disk import Damaged, QuorumDisk
 from failsim.simulated.run import begun
-
 from tests.crashes.scripts import tree, undo
 
 STORY = r"""

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from itertools import product
 
-from failsim.checkpoint.files import UNREADABLE, ClaimFile, ImageFile, IndexFile
-from failsim.checkpoint.image import decode, encode
-from failsim.registry import KeyTree
 from hypothesis import given
 from hypothesis import strategies as st
 
+from failsim.checkpoint.files import UNREADABLE, ClaimFile, ImageFile, IndexFile
+from failsim.checkpoint.image import decode, encode
+from failsim.registry import KeyTree
 from tests import sizes
 from tests.crashes.scripts import APP, tree
 from tests.registry.strategies import trees

@@ -12,7 +12,6 @@ from failsim.checkpoint.files import Delete, ImageFile
 from failsim.checkpoint.image import encode
 from failsim.checkpoint.store import Contested, Found, Tenure
 from failsim.registry import Win32, read_hive
-
 from tests.crashes.disk import Disk
 from tests.crashes.enumerate import drive
 from tests.crashes.scripts import APP, Acknowledged, acts, perform, tree, undo

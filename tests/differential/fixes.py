@@ -16,7 +16,6 @@ from typing import NamedTuple
 
 import failsim
 from failsim.explore.corrected import corrected
-
 from tests.differential.equivalence import lost, violations
 from tests.differential.generator import MAIN, Script
 from tests.differential.hazards import PLOTS, Losing, generate

@@ -22,7 +22,6 @@ from failsim.shells.powershell.compiling import Part
 from failsim.shells.powershell.running import Running
 from failsim.shells.powershell.steps import STEPS
 from failsim.shells.powershell.values import Block
-
 from tests.differential.forms import WEIGHTS, forms
 from tests.differential.generator import IN_ROUNDS, MAIN, Pair, generate
 from tests.differential.traces import simulate

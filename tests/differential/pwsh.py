@@ -18,9 +18,9 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-import failsim
 import pytest
 
+import failsim
 from tests.differential.generator import Script
 from tests.differential.traces import Change, Trace, cluster, save
 

@@ -13,7 +13,6 @@ from failsim.cli.ending import status
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
-
 from tests.differential.generator import NAMES, NODES, Script
 
 

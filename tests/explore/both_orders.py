@@ -27,7 +27,6 @@ from failsim.explore.fingerprint import Fingerprints
 from failsim.explore.path import Path
 from failsim.explore.ties import to_be_first
 from failsim.scenario.model import Scenario
-
 from tests.explore.attack import made
 from tests.library import NAMES, scenario
 

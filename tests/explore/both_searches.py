@@ -16,7 +16,6 @@ from failsim.explore import schedules
 from failsim.explore.check import check
 from failsim.explore.search import HISTORIES, USUAL
 from failsim.scenario.model import Scenario
-
 from tests.explore.attack import made
 from tests.explore.growth import answers
 

@@ -30,7 +30,6 @@ from failsim.driver.run import Run
 from failsim.explore.schedules import Work
 from failsim.explore.tally import Tally
 from failsim.scenario.model import Scenario
-
 from tests.quality.throughput import shares_of
 
 MODELS = Path(__file__).parent / "promela"

@@ -23,7 +23,6 @@ import failsim
 from failsim.explore.check import Check, Enough, check
 from failsim.explore.search import HISTORIES, USUAL, Reduction
 from failsim.scenario.model import Scenario
-
 from tests.library import NAMES, scenario
 
 AMPLE = "5s-10min"

@@ -31,7 +31,6 @@ from failsim.explore.executors import cores, dask, processes
 from failsim.explore.outcome import Work
 from failsim.explore.sweep import Share, Sweep
 from failsim.history.lines import digest
-
 from tests.library import NAMES, ROOT, scenario
 
 OLDEST = (3, 11)

@@ -10,8 +10,10 @@ import re
 import sys
 from collections import Counter
 
-import failsim
 import pytest
+from msgspec.structs import replace
+
+import failsim
 from failsim.cluster.profile import Window
 from failsim.explore.blame import Cure, blame, blame_all
 from failsim.explore.counterfactual import Case, Repeated
@@ -21,8 +23,6 @@ from failsim.judge.advice import GONE
 from failsim.judge.verdict import Verdict
 from failsim.scenario.command import DeleteKey
 from failsim.scenario.model import At, Scenario
-from msgspec.structs import replace
-
 from tests import sizes
 from tests.library import NAMES, ROOT, scenario
 from tests.reference.timeline import generate, to_yaml

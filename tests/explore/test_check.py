@@ -7,9 +7,10 @@ from collections.abc import Iterator
 from functools import cache, cached_property
 from pathlib import Path
 
-import failsim
 import msgspec
 import pytest
+
+import failsim
 from failsim.cli import main
 from failsim.driver.choices import Pinned
 from failsim.explore.check import Check, check
@@ -21,7 +22,6 @@ from failsim.explore.tally import Tally
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
-
 from tests import sizes
 from tests.explore.open_times import CASES, NARROW, made, write
 from tests.library import NAMES, ROOT, scenario

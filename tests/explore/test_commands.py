@@ -6,8 +6,8 @@ import json
 from pathlib import Path
 
 import pytest
-from failsim.cli import main
 
+from failsim.cli import main
 from tests.library import ROOT
 
 WINDOW = str(ROOT / "scenarios" / "maintenance-window.yaml")

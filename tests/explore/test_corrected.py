@@ -1,10 +1,10 @@
 """The corrected text of every procedure that loses something: it runs clean, and is the user's own in another order."""
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli.ending import status
 from failsim.explore.corrected import corrected
-
 from tests.shells.procedures import MAIL, PROCEDURES, SCAN
 
 LOSSY = [each for each in PROCEDURES if each.status == 1]

@@ -6,11 +6,11 @@ import os
 import signal
 import sys
 
-import failsim
 import pytest
+
+import failsim
 from failsim.explore import sweep as module
 from failsim.explore.executors import DaskError, dask
-
 from tests.library import scenario
 
 distributed = pytest.importorskip("distributed", reason="a Dask cluster needs the extra dask")

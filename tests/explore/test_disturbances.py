@@ -6,8 +6,9 @@ import json
 from pathlib import Path
 from typing import Any
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli import exploring, main, rehearsing
 from failsim.explore.check import Check, check
 from failsim.explore.disturbances import disturbed

@@ -10,15 +10,15 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from hypothesis import HealthCheck, Phase, settings
+from hypothesis import strategies as st
+from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule, run_state_machine_as_test
+
 from failsim.checkpoint import effects as e
 from failsim.checkpoint import engine
 from failsim.checkpoint.effects import Checkpoint, Image, Op, Trigger, Woken
 from failsim.checkpoint.policy import Policy
 from failsim.registry import KeyPath, KeyTree, Registry, Value, Win32
-from hypothesis import HealthCheck, Phase, settings
-from hypothesis import strategies as st
-from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule, run_state_machine_as_test
-
 from tests import sizes
 
 KEY = KeyPath.parse(r"SOFTWARE\Contoso\Spooler")

@@ -5,8 +5,10 @@ from __future__ import annotations
 import io
 from pathlib import Path
 
-import failsim
 import pytest
+from rich.console import Console
+
+import failsim
 from failsim.cli import main
 from failsim.explore.check import Check, check
 from failsim.explore.disturbances import disturbed
@@ -17,7 +19,6 @@ from failsim.judge.alike import key
 from failsim.judge.monitor import Monitor
 from failsim.report.check import show_check
 from failsim.scenario.model import Scenario
-from rich.console import Console
 
 CLUSTER = r"""scenario: A role that may take long to stop
 cluster:

@@ -6,12 +6,12 @@ import ctypes
 from typing import Any
 
 import pytest
+
 from failsim.cluster.state import Cluster
 from failsim.driver.flights import Running
 from failsim.driver.world import World
 from failsim.explore.fingerprint import SHORT_SIGHTED
 from failsim.simulated.run import run
-
 from tests.explore.growth import procedure, real
 from tests.library import NAMES, scenario
 

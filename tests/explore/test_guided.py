@@ -7,15 +7,15 @@ from itertools import pairwise
 from pathlib import Path
 from statistics import median
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli import main
 from failsim.driver.choices import Seeded
 from failsim.explore.guided import guided
 from failsim.explore.record import NAME, RecordError
 from failsim.explore.replay import tell
 from failsim.history.lines import to_lines
-
 from tests.library import ROOT, scenario
 
 WINDOW = str(ROOT / "scenarios" / "maintenance-window.yaml")

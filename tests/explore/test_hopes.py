@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from unittest.mock import patch
 
-import failsim
 import pytest
+
+import failsim
 from failsim.explore import schedules, search
 from failsim.explore.check import check
 from failsim.explore.search import HISTORIES
-
 from tests.explore.attack import ODD, attack
 from tests.explore.growth import answers
 

@@ -11,10 +11,10 @@ import sys
 from contextlib import suppress
 
 import pytest
+
 from failsim.explore.check import check
 from failsim.explore.search import Search, uncollected
 from failsim.explore.tally import Tally
-
 from tests import sizes
 from tests.library import ROOT, scenario
 

@@ -6,9 +6,10 @@ from fractions import Fraction
 from math import comb
 
 import pytest
-from failsim.explore.interval import interval
 from hypothesis import given
 from hypothesis import strategies as st
+
+from failsim.explore.interval import interval
 
 
 def at_least(count: int, runs: int, share: float) -> Fraction:

@@ -6,15 +6,15 @@ import json
 from itertools import islice
 from unittest.mock import patch
 
-import failsim
 import pytest
+
+import failsim
 from failsim.explore import schedules
 from failsim.explore.check import Enough, check
 from failsim.explore.joined import START, Joined
 from failsim.explore.search import HISTORIES, Search, uncollected
 from failsim.explore.tally import Tally
 from failsim.scenario.model import Scenario
-
 from tests.explore.attack import made
 from tests.explore.growth import answers, procedure
 from tests.explore.open_times import CASES

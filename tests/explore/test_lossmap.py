@@ -5,8 +5,11 @@ from __future__ import annotations
 import json
 from random import Random
 
-import failsim
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+import failsim
 from failsim.cli import main
 from failsim.driver.choices import Pinned
 from failsim.explore.lossmap import Fates, LossMap, Piece
@@ -14,9 +17,6 @@ from failsim.explore.outcome import outcome
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
-from hypothesis import given
-from hypothesis import strategies as st
-
 from tests import sizes
 from tests.library import ROOT, scenario
 

@@ -6,9 +6,11 @@ import html
 import io
 from pathlib import Path
 
-import failsim
 import pytest
 from click.testing import CliRunner
+from msgspec.structs import replace
+
+import failsim
 from failsim.cli import rehearsing
 from failsim.cli.rehearsing import recommendation, runbook
 from failsim.explore.corrected import correction
@@ -20,7 +22,6 @@ from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath
 from failsim.report.terminal import command, console
 from failsim.scenario.model import Scenario
-from msgspec.structs import replace
 
 APP = r"SOFTWARE\Fabrikam\App"
 SERVICES = r"SYSTEM\CurrentControlSet\Services"

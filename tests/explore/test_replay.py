@@ -6,8 +6,12 @@ import statistics
 import string
 from pathlib import Path
 
-import failsim
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from msgspec.structs import replace
+
+import failsim
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan
 from failsim.explore.packed import PackedError, pack_scenario, unpack_scenario
@@ -16,10 +20,6 @@ from failsim.history.lines import to_lines
 from failsim.registry import KeyPath, KeyTree, Value
 from failsim.scenario.command import Command, SetValue, Shell, Target
 from failsim.scenario.model import At, Do, Scenario, Step
-from hypothesis import given
-from hypothesis import strategies as st
-from msgspec.structs import replace
-
 from tests.library import NAMES, scenario
 
 WINDOWS = r"""

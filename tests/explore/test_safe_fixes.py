@@ -1,10 +1,10 @@
 """A fix keeps every other effect of a procedure, or there is none and the reason is given."""
 
-import failsim
 import pytest
+
+import failsim
 from failsim.explore.corrected import correction
 from failsim.shells.tracing import Ran, recording
-
 from tests.shells.procedures import MAIL, SCAN
 
 KEY, SCAN_KEY = "HKLM:\\SOFTWARE\\Corvin\\Relay", "HKLM:\\SOFTWARE\\Lumen\\Scan"

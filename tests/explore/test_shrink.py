@@ -9,14 +9,14 @@ import statistics
 import sys
 from collections.abc import Iterator
 
-import failsim
 import pytest
+
+import failsim
 from failsim.explore.explicit import renumbered
 from failsim.explore.shrink import measure
 from failsim.explore.target import ShrinkError
 from failsim.scenario.document import compose
 from failsim.scenario.written import write
-
 from tests import sizes
 from tests.library import scenario
 from tests.reference.timeline import generate, to_yaml

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import os
 
-import failsim
 import pytest
 
+import failsim
 from tests import sizes
 from tests.explore.checkers import CRASH, WIDE, core, edit, minicheck, spin
 

@@ -6,13 +6,13 @@ import subprocess
 import sys
 from collections import Counter
 
-import failsim
 import pytest
+from hypothesis import HealthCheck, find, given, settings
+
+import failsim
 from failsim.explore.token import unpack
 from failsim.history.lines import to_lines
 from failsim.strategies import Schedule, runs, scenarios, schedules
-from hypothesis import HealthCheck, find, given, settings
-
 from tests import sizes
 from tests.library import ROOT, scenario
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 import zlib
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli import main
 from failsim.explore.record import NAME
 from failsim.report.markdown import markdown
 from failsim.report.regions import words
 from failsim.report.story import facts, golden
-
 from tests.library import ROOT, scenario
 
 RACE, OFFLINE, SAFE = (

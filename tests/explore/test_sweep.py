@@ -16,14 +16,14 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, NoReturn
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli import main
 from failsim.explore import sweep as module
 from failsim.explore.executors import processes
 from failsim.explore.record import NAME, RecordError
 from failsim.history.lines import to_lines
-
 from tests import sizes
 from tests.library import ROOT, scenario
 

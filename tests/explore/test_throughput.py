@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from failsim.explore.outcome import Work
 
+from failsim.explore.outcome import Work
 from tests.explore.throughput import cost, main, offline_edit
 
 

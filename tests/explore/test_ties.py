@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 
-import failsim
 import pytest
 
+import failsim
 from tests.explore import both_orders
 from tests.explore.attack import made
 from tests.explore.both_orders import Differ, compared

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.driver.run import RunError
 from failsim.explore.check import check
 from failsim.explore.record import RecordError
@@ -13,7 +14,6 @@ from failsim.explore.search import USUAL, Reduction
 from failsim.explore.votes import may_be_drawn
 from failsim.history import events
 from failsim.scenario.model import Scenario
-
 from tests import sizes
 from tests.explore.attack import made
 

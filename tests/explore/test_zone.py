@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from itertools import product
 
-from failsim.explore.zone import Zone
 from hypothesis import given
 from hypothesis import strategies as st
+
+from failsim.explore.zone import Zone
 
 RANGE = st.tuples(st.integers(0, 4), st.integers(0, 4))
 CONSTRAINT = st.tuples(st.integers(0, 3), st.integers(0, 3), st.integers(-5, 5))

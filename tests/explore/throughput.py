@@ -20,15 +20,15 @@ import time
 from collections.abc import Callable, Generator
 from typing import NamedTuple
 
-import failsim
 import msgspec
 import psutil
 import simpy
+
+import failsim
 from failsim.cluster.profile import Window
 from failsim.explore.executors import cores, processes
 from failsim.scenario.model import After, Scenario
 from failsim.simulated.run import run
-
 from tests.library import scenario
 
 

@@ -22,7 +22,6 @@ from pathlib import Path, PurePath
 from typing import Any
 
 from failsim.cli import main
-
 from tests.shells.procedures import PROCEDURES
 
 PIECES = [

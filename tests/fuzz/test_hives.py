@@ -12,10 +12,10 @@ import time
 import tracemalloc
 
 import pytest
+
 from failsim.registry import EMPTY, KeyPath, KeyTree, NameMap, Value, write_hive, write_reg
 from failsim.registry.files import FileError, as_hive, as_reg, read_file
 from failsim.registry.hive import checksum
-
 from tests import sizes
 from tests.hives.forest import tree
 

@@ -11,7 +11,6 @@ import random
 
 import failsim
 from failsim.scenario.command_text import CommandError, Files, Names, parse_command
-
 from tests import sizes
 from tests.scenario.language import BASE, ROWS
 from tests.scenario.test_language import step

@@ -9,8 +9,8 @@ from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 
 import pytest
-from failsim.cli import main
 
+from failsim.cli import main
 from tests import sizes
 from tests.library import FILES
 

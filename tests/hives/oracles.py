@@ -22,7 +22,6 @@ from typing import Any
 
 from failsim.registry import KeyTree, Value, read_hive
 from failsim.registry.hive import SEGMENT
-
 from tests.hives import libhivex
 
 Row = tuple[tuple[str, ...], str | None, object]

@@ -12,12 +12,12 @@ from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.checkpoint.files import ImageFile
 from failsim.checkpoint.image import decode
 from failsim.registry import EMPTY, KeyTree, NameMap, Value, read_hive, write_hive
-
 from tests import sizes
 from tests.hives import libhivex
 from tests.hives.forest import tree

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
+
+import failsim
 from failsim.history.verdict import Cause
 from failsim.judge.verdict import WriteVerdict
 

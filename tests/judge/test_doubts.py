@@ -1,7 +1,8 @@
 """What survives and may not be meant: a value of another type than before, a key that is almost one that is there."""
 
-import failsim
 import pytest
+
+import failsim
 
 LEDGER = r"""
 scenario: Two nodes, one service

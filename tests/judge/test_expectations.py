@@ -1,8 +1,8 @@
 """Each expectation that does not hold is one line that says what was expected and what was found."""
 
-import failsim
 import pytest
 
+import failsim
 from tests.library import ROOT
 
 KEY = r"HKLM\SOFTWARE\Contoso\Spooler"

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 import failsim
 from failsim.explore.token import pack, unpack
 from failsim.history import events
 from failsim.history.facts import facts_digest
 from failsim.history.lines import digest
-from msgspec.structs import replace
-
 from tests.library import ROOT, scenario
 
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import random
 
-import failsim
 import pytest
+
+import failsim
 from failsim.history.account import Location
 from failsim.history.lines import from_lines, to_lines
 from failsim.judge.expectations import Subject
 from failsim.judge.result import decide, exit_code
 from failsim.judge.verdict import Verdict
-
 from tests import sizes
 
 CLUSTER = r"""scenario: One role

@@ -10,15 +10,15 @@ import random
 from collections.abc import Iterator
 from typing import Any
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cluster.profile import Profile
 from failsim.judge.alike import Ahead, key
 from failsim.judge.anomalies import anomalies
 from failsim.judge.fate import judge
 from failsim.judge.monitor import Monitor, watched
 from failsim.simulated.run import begun
-
 from tests.reference.timeline import S, Timeline, generate, to_yaml
 
 CUT = 240 * S

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from unittest.mock import patch
 
-import failsim
 import pytest
 import simpy
+
+import failsim
 from failsim.history import events
 from failsim.history.lines import to_lines
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
-
 from tests import sizes
 from tests.library import NAMES, scenario
 from tests.reference.timeline import generate, to_yaml, with_policies

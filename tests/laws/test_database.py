@@ -11,8 +11,12 @@ from collections.abc import Iterator
 from itertools import product
 from typing import Any
 
-import failsim
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from msgspec.structs import replace
+
+import failsim
 from failsim.checkpoint.effects import Op
 from failsim.checkpoint.files import UNREADABLE, DatabaseFile, LogFile, LogRecord
 from failsim.checkpoint.image import decode, encode
@@ -39,10 +43,6 @@ from failsim.registry import (
 )
 from failsim.simulated.disk import QuorumDisk
 from failsim.simulated.run import begun
-from hypothesis import given
-from hypothesis import strategies as st
-from msgspec.structs import replace
-
 from tests import sizes
 from tests.crashes.disk import Disk
 

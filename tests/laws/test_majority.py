@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.votes import Model, adjusted, configured
 from failsim.history import events
@@ -16,7 +17,6 @@ from failsim.history.events import AnyEvent
 from failsim.history.lines import to_lines
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
-
 from tests import sizes
 from tests.laws.membership import at_start, timeline
 

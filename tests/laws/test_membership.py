@@ -5,15 +5,15 @@ The timelines and the oracles are in `tests.laws.membership`.
 
 from __future__ import annotations
 
-import failsim
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+import failsim
 from failsim.cluster.regroup import Hearing, pruned_to, sides
 from failsim.history import events
 from failsim.history.lines import to_lines
 from failsim.simulated.run import run
-from hypothesis import given
-from hypothesis import strategies as st
-
 from tests import sizes
 from tests.laws.membership import in_the_end, objections, timeline, two_views
 

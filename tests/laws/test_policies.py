@@ -9,9 +9,12 @@ import sys
 from collections import Counter
 from typing import Any
 
-import failsim
 import msgspec
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+import failsim
 from failsim.checkpoint.engine import NOT_QUARANTINED
 from failsim.checkpoint.policy import Policy, reconcile
 from failsim.history import events
@@ -21,9 +24,6 @@ from failsim.registry import EMPTY, Change, ChangeKind, KeyPath, KeyTree, Value,
 from failsim.registry.reg_text import RegFile
 from failsim.scenario.command_text import Files, Names, parse_command
 from failsim.scenario.model import After, At, Do, Scenario, Step
-from hypothesis import given
-from hypothesis import strategies as st
-
 from tests import sizes
 from tests.library import NAMES, scenario
 from tests.reference.timeline import generate, to_yaml

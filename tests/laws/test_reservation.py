@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from failsim.cluster.reservation import Reservation, defend, preempt, register, release, reserve
 from hypothesis import given
 from hypothesis import strategies as st
+
+from failsim.cluster.reservation import Reservation, defend, preempt, register, release, reserve
 
 NODES = ("NODE1", "NODE2", "NODE3")
 ACTS = st.lists(

@@ -7,13 +7,13 @@ import subprocess
 import sys
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.history.ledger import HistoryError
 from failsim.history.lines import digest, from_lines, to_lines
 from failsim.judge.verdict import Verdict
 from failsim.simulated.run import begun
-
 from tests.library import NAMES, ROOT, scenario
 
 TEN = NAMES[:: max(1, len(NAMES) // 10)][:10]

@@ -5,14 +5,14 @@ Runs are random timelines (crashes, moves, failing disks, damage, re-added check
 
 from __future__ import annotations
 
+from hypothesis import example, given, settings
+from hypothesis import strategies as st
+
 import failsim
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.verdict import Cause, Fate
 from failsim.registry import EMPTY, KeyPath, Registry, Win32, physical
-from hypothesis import example, given, settings
-from hypothesis import strategies as st
-
 from tests import sizes
 from tests.reference.timeline import generate, to_yaml
 from tests.registry.strategies import trees

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 import pytest
-from failsim.cluster.votes import Model, QuorumConfiguration, Votes, adjusted, configured, newest
 from hypothesis import given
 from hypothesis import strategies as st
+
+from failsim.cluster.votes import Model, QuorumConfiguration, Votes, adjusted, configured, newest
 
 NAMES = tuple(f"NODE{number}" for number in range(1, 8))
 WITNESS = "witness"

@@ -13,8 +13,9 @@ from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
-import failsim
 import pytest
+
+import failsim
 from failsim.checkpoint import store
 from failsim.checkpoint.effects import Image
 from failsim.checkpoint.store import Slot
@@ -25,7 +26,6 @@ from failsim.live import machine as live_machine
 from failsim.live.files import RealFiles
 from failsim.live.ground import LiveGround
 from failsim.live.run import LiveRun, run, unreal
-
 from tests import sizes
 from tests.library import NAMES, scenario
 

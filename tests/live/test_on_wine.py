@@ -17,8 +17,9 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.driver.run import RunError
 from failsim.judge.verdict import Verdict
 from failsim.live.ground import LiveGround
@@ -27,7 +28,6 @@ from failsim.live.wine import Prefix
 from failsim.live.wine_registry import WineRegistry
 from failsim.registry import EMPTY, KeyPath, KeyTree, Registry, Value, Win32Error
 from failsim.registry.reg_text import apply_reg, parse_reg
-
 from tests import sizes
 from tests.library import ROOT, scenario
 from tests.live.test_on_files import AT_ONCE, LIVE, Killer, acknowledged, alive, busy, children_of, same

@@ -13,6 +13,8 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from playwright.sync_api import Browser, sync_playwright
+
 import failsim
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change, Trigger
@@ -20,8 +22,6 @@ from failsim.history.ledger import Ledger
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath, Value
 from failsim.report.page import page, write
-from playwright.sync_api import Browser, sync_playwright
-
 from tests.library import scenario
 from tests.pages.conftest import PAINTED, launched
 

@@ -13,8 +13,9 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from failsim.report.page import write
 from playwright.sync_api import Browser, Page, Playwright, Request, sync_playwright
+
+from failsim.report.page import write
 
 NAMES = ("chromium", "chromium-browser", "google-chrome", "chrome")
 

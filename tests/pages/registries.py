@@ -11,8 +11,9 @@ import json
 from collections.abc import Iterator
 from typing import Any
 
-from failsim.registry import Value
 from playwright.sync_api import Page
+
+from failsim.registry import Value
 
 Cell = tuple[str, str | None]
 Tree = dict[Cell, object]

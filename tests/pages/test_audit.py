@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 from axe_playwright_python.sync_playwright import Axe
+
 from failsim import audit
 from failsim.registry import EMPTY, KeyPath, Value, write_reg
 from failsim.report.page.audit import audit_page
-
 from tests.pages.conftest import Opened
 
 KEY = KeyPath.parse("SOFTWARE\\Contoso\\<b>Spooler & Co</b>")

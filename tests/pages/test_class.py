@@ -1,12 +1,12 @@
 """In front of a class: runs that move together, no tick beside a loss, a question before its answer."""
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli import main
 from failsim.judge.telling import clock
 from failsim.report.page import comparison, page
 from failsim.report.page.places import registries
-
 from tests.library import scenario
 from tests.pages.conftest import PAINTED
 

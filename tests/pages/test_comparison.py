@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
 from axe_playwright_python.sync_playwright import Axe
-from failsim.report.page import comparison
 
+import failsim
+from failsim.report.page import comparison
 from tests.library import scenario
 from tests.pages.conftest import Opened
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli import main
 from failsim.report.page import comparison
-
 from tests.library import ROOT
 
 EDIT = str(ROOT / "scenarios" / "offline-edit.yaml")

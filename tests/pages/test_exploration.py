@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import Any
 
-import failsim
 import pytest
 from axe_playwright_python.sync_playwright import Axe
+from playwright.sync_api import Locator, Page, expect
+
+import failsim
 from failsim.explore.sweep import sweep
 from failsim.history.verdict import Fate
 from failsim.report.page import exploration
 from failsim.report.page.exploration import explored
-from playwright.sync_api import Locator, Page, expect
-
 from tests.library import scenario
 from tests.pages.conftest import Opened
 

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import failsim
 import pytest
 from axe_playwright_python.sync_playwright import Axe
+from playwright.sync_api import Browser, expect
+
+import failsim
 from failsim.judge.verdict import Verdict
 from failsim.report.folder import Form, files, write
 from failsim.report.page import index
 from failsim.report.page.legible import legible
-from playwright.sync_api import Browser, expect
-
 from tests.library import ROOT, scenario
 from tests.pages.conftest import Opened
 from tests.pages.test_strangers import hostile

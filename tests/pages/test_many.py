@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from failsim.report.page import page
 from playwright.sync_api import Page, Position, expect
 
+from failsim.report.page import page
 from tests.pages.benchmark import busy
 from tests.pages.conftest import Opened
 

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import re
 
-import failsim
 import pytest
 from axe_playwright_python.sync_playwright import Axe
+from playwright.sync_api import Page, expect
+
+import failsim
 from failsim.history.lines import to_lines
 from failsim.judge.verdict import Verdict
 from failsim.report.page import page
 from failsim.report.page.lanes import lanes
-from playwright.sync_api import Page, expect
-
 from tests.library import NAMES, scenario
 from tests.pages.conftest import Opened
 from tests.pages.registries import folds, shown, text_of

@@ -1,12 +1,12 @@
 """The page of a procedure, as whoever approves the change sees it."""
 
-import failsim
 import pytest
 from axe_playwright_python.sync_playwright import Axe
-from failsim.cli import main
-from failsim.report.page.procedure import procedure_page
 from lxml import html
 
+import failsim
+from failsim.cli import main
+from failsim.report.page.procedure import procedure_page
 from tests.library import ROOT
 from tests.scenario.test_tickets import CLUSTER, EDIT
 from tests.shells.procedures import PROCEDURES

@@ -10,10 +10,10 @@ import os
 import subprocess
 from pathlib import Path
 
-import failsim
 import pytest
-from failsim.report.page import index, page
 
+import failsim
+from failsim.report.page import index, page
 from tests.library import scenario
 
 SETTINGS = {

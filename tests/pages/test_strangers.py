@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from unicodedata import category
 
+from hypothesis import given
+from hypothesis import strategies as st
+
 import failsim
 from failsim.judge.verdict import Verdict
 from failsim.report.page import comparison, page
 from failsim.report.page.legible import legible
-from hypothesis import given
-from hypothesis import strategies as st
-
 from tests.pages.conftest import Opened
 
 SCRIPT = "</script><script>alert(1)</script><!--<script>"

@@ -18,7 +18,6 @@ from failsim.registry import KeyPath, KeyTree, Value
 from failsim.scenario.command import Command, SetValue, Shell, Target
 from failsim.scenario.model import At, Do, Scenario, Step
 from failsim.simulated.run import begun, run
-
 from tests.explore.throughput import bare_simpy
 from tests.library import NAMES, scenario
 from tests.quality.busy import busy, restless

@@ -16,7 +16,6 @@ from dataclasses import dataclass, field
 from failsim.driver.run import Run
 from failsim.history import events
 from failsim.simulated.run import begun
-
 from tests.laws.membership import bound, in_the_end, objections, recovery, timeline
 
 SIZES = {"nt4": (2, 8), "wsfc": (2, 16)}

@@ -23,6 +23,9 @@ from pathlib import Path
 from statistics import median
 
 import msgspec
+from hypothesis import HealthCheck, Phase, given, settings
+from hypothesis import strategies as st
+
 from failsim.driver.choices import Pinned, Seeded, Source
 from failsim.explore.executors import cores, processes
 from failsim.explore.guided import guided
@@ -34,9 +37,6 @@ from failsim.history.events import AnyEvent
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.strategies import schedules
-from hypothesis import HealthCheck, Phase, given, settings
-from hypothesis import strategies as st
-
 from tests.laws.membership import objections
 from tests.laws.test_majority import broken_laws
 from tests.quality.candidates import Campaign, priorities, swarm

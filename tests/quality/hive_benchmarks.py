@@ -25,7 +25,6 @@ from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan
 from failsim.live.files import RealFiles
 from failsim.registry import EMPTY, KeyPath, KeyTree, NameMap, Value, read_hive, write_hive
 from failsim.simulated.disk import QuorumDisk
-
 from tests.hives import libhivex
 from tests.hives.oracles import TOOLS, Tool
 from tests.quality.benchmarks import best

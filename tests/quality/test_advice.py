@@ -11,9 +11,10 @@ import sys
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 
-import failsim
 import msgspec
 import pytest
+
+import failsim
 from failsim.cluster.profile import Profile
 from failsim.history import events
 from failsim.history.verdict import Fate
@@ -23,7 +24,6 @@ from failsim.judge.retyped import edit_command, typed
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.command_text import Files, Names, parse_command
 from failsim.scenario.model import After, Do, Scenario, Step
-
 from tests import sizes
 from tests.library import NAMES, scenario
 from tests.reference.timeline import generate, to_yaml

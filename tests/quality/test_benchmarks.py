@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import pytest
+
 from failsim.driver import world
 from failsim.history.lines import to_lines
 from failsim.simulated.run import begun, run
-
 from tests.quality import benchmarks
 from tests.quality.busy import busy, restless
 from tests.quality.memory import peak

@@ -11,14 +11,14 @@ from functools import cache
 
 import msgspec
 import pytest
+from rich.console import Console
+
 from failsim.checkpoint.obligations import Obligations
 from failsim.checkpoint.policy import Policy
 from failsim.cluster import database
 from failsim.cluster.plan import QuorumPlan
 from failsim.cluster.profile import COUNTS, GENERATIONS, TIMERS
 from failsim.report.fidelity import MEANINGS, Clause, Strength, markdown, read, show
-from rich.console import Console
-
 from tests import sizes
 from tests.cli.test_command_line import called, process
 from tests.library import ROOT

@@ -11,6 +11,8 @@ from functools import partial
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import Op
 from failsim.checkpoint.files import DatabaseFile, LogFile, LogRecord, read_file
 from failsim.checkpoint.store import Tenure, aside_name, put
@@ -20,8 +22,6 @@ from failsim.driver import database_disk, interpreter, joining, updates
 from failsim.driver.world import World
 from failsim.history.ledger import HistoryError
 from failsim.simulated.run import begun, run
-from msgspec.structs import replace
-
 from tests.laws import test_database as laws
 from tests.reference.test_reference import differences
 from tests.reference.timeline import with_updates

@@ -9,8 +9,10 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-import failsim
 import pytest
+from msgspec.structs import replace
+
+import failsim
 from failsim.checkpoint.effects import Op
 from failsim.cluster import conditions, effects, membership, network, quorum, regroup, state
 from failsim.cluster.conditions import Gone, MayJoin, Unrenewed
@@ -25,8 +27,6 @@ from failsim.driver.world import World
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.simulated.run import begun
-from msgspec.structs import replace
-
 from tests.laws import membership as laws
 from tests.laws.membership import Oracle, in_the_end, objections, timeline
 

@@ -11,6 +11,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+
 from failsim.checkpoint.effects import Op
 from failsim.cluster import effects, group, resource
 from failsim.cluster.application import Reads
@@ -20,7 +21,6 @@ from failsim.cluster.state import Cluster
 from failsim.driver import node_registries, polls, processes
 from failsim.driver.world import World
 from failsim.simulated.run import run
-
 from tests.library import NAMES
 from tests.quality.test_sabotage import red
 from tests.stories.policies import STORIES, told

@@ -11,6 +11,8 @@ from types import ModuleType
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import Op
 from failsim.cluster import membership, node, quorum, reservation, state, votes
 from failsim.cluster.membership import WatchWitness
@@ -20,8 +22,6 @@ from failsim.cluster.state import Cluster
 from failsim.cluster.votes import QuorumConfiguration, Votes, adjusted, configured
 from failsim.driver import images, updates
 from failsim.driver import membership_effects as carried
-from msgspec.structs import replace
-
 from tests import sizes
 from tests.laws import test_reservation, test_votes
 from tests.library import NAMES

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cluster import database
 from failsim.cluster.generation import Generation, Number
 from failsim.cluster.plan import under
@@ -14,7 +15,6 @@ from failsim.cluster.properties import failover_threshold, group_default, resour
 from failsim.cluster.votes import Model
 from failsim.report.profile import differences, show
 from failsim.report.terminal import console
-
 from tests.library import NAMES, scenario
 
 ALL = pytest.mark.parametrize("generation", GENERATIONS.values(), ids=lambda each: each.name)

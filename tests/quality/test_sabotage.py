@@ -9,13 +9,13 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-import failsim
 import pytest
+
+import failsim
 from failsim.checkpoint import effects, engine
 from failsim.checkpoint.effects import Checkpoint, Op, Trigger
 from failsim.checkpoint.policy import Policy
 from failsim.registry import EMPTY, KeyTree, Registry
-
 from tests.library import NAMES, scenario
 
 Break = Callable[[pytest.MonkeyPatch], None]

@@ -24,6 +24,7 @@ from typing import Any
 from unittest.mock import patch
 
 import simpy
+
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import begun
 

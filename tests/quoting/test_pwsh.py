@@ -19,7 +19,6 @@ from failsim.registry import Value, as_typed, type_name
 from failsim.registry.values import Type
 from failsim.scenario import reg_exe
 from failsim.scenario.words import Word, split
-
 from tests import sizes
 from tests.differential.pwsh import PWSH, require_pwsh
 from tests.quoting import cases

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 
-import failsim
 import pytest
+
+import failsim
 from failsim.history import events
 from failsim.judge.tool import Tool
 from failsim.registry import Value
 from failsim.registry.values import Type
-
 from tests import sizes
 from tests.quoting import cases
 

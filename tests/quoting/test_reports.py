@@ -5,10 +5,10 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-import failsim
 import pytest
-from failsim.registry import EMPTY, Value, write_reg
 
+import failsim
+from failsim.registry import EMPTY, Value, write_reg
 from tests.cli.test_command_line import called
 from tests.quoting import cases
 from tests.quoting.test_read_back import CLUSTER

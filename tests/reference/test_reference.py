@@ -10,10 +10,10 @@ from collections import Counter
 from collections.abc import Callable
 from itertools import chain
 
-import failsim
 import pytest
-from failsim.history.verdict import Cause, Fate
 
+import failsim
+from failsim.history.verdict import Cause, Fate
 from tests import sizes
 from tests.reference.model import Answer, judge
 from tests.reference.timeline import (

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import pickle
 
-from failsim.registry import KeyPath, KeyTree, NameMap, Value
 from hypothesis import strategies as st
+
+from failsim.registry import KeyPath, KeyTree, NameMap, Value
 
 AWKWARD = "aAbBzZ09 .;=@-[]\"'ßſıµÄäǅÿŸ€я日\U0001f600\x81\t"
 """Case pairs, characters that str.upper gets wrong, characters that `.reg` text escapes, one beyond the BMP."""

@@ -10,12 +10,12 @@ import struct
 from collections.abc import Callable
 
 import pytest
-from failsim.registry import EMPTY, HiveError, KeyTree, NameMap, Value, hive_write, read_header, read_hive, write_hive
-from failsim.registry.hive import by_units, checksum, name_hash
-from failsim.registry.names import upcase
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from failsim.registry import EMPTY, HiveError, KeyTree, NameMap, Value, hive_write, read_header, read_hive, write_hive
+from failsim.registry.hive import by_units, checksum, name_hash
+from failsim.registry.names import upcase
 from tests.registry.strategies import trees, values
 
 MINORS = st.sampled_from((3, 5))

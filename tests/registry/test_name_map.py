@@ -8,10 +8,10 @@ from hashlib import blake2b
 from zlib import crc32
 
 import pytest
-from failsim.registry import NameMap, upcase
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from failsim.registry import NameMap, upcase
 from tests.registry.strategies import value_names
 
 Step = tuple[str, int | None]

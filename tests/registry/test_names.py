@@ -8,11 +8,11 @@ import subprocess
 import sys
 
 import pytest
-from failsim.registry import KeyPath, upcase
-from failsim.registry.casing import UPPER
 from hypothesis import given
 from hypothesis import strategies as st
 
+from failsim.registry import KeyPath, upcase
+from failsim.registry.casing import UPPER
 from tests.registry.strategies import key_names, paths
 
 SPOOLER = KeyPath.parse(r"SOFTWARE\Contoso\Spooler")

@@ -6,6 +6,7 @@ The outcomes are those of Wine's reg.exe, whose own tests are run on Windows as 
 from __future__ import annotations
 
 import pytest
+
 from failsim.registry import (
     EMPTY,
     KeyPath,

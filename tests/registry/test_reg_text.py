@@ -6,6 +6,9 @@ import codecs
 import pickle
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
 from failsim.registry import (
     EMPTY,
     KeyPath,
@@ -26,9 +29,6 @@ from failsim.registry import (
     write_changes,
     write_reg,
 )
-from hypothesis import given
-from hypothesis import strategies as st
-
 from tests.registry.strategies import plain_trees
 
 CONTOSO = KeyPath.parse(r"SOFTWARE\Contoso")

@@ -3,6 +3,9 @@ r"""Garbage in a `.reg` file gives a `RegTextError` with a place inside the file
 from __future__ import annotations
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
 from failsim.registry import (
     EMPTY,
     KeyPath,
@@ -14,9 +17,6 @@ from failsim.registry import (
     write_changes,
     write_reg,
 )
-from hypothesis import given
-from hypothesis import strategies as st
-
 from tests.registry.strategies import plain_trees
 
 PIECES = [

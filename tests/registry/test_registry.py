@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from failsim.registry import EMPTY, KeyPath, KeyTree, Registry, Value, Win32, Win32Error
-from failsim.registry.registry import DATA_LIMIT, DEPTH_LIMIT, KEY_NAME_LIMIT, LEVELS_LIMIT, VALUE_NAME_LIMIT
 from hypothesis import given
 from hypothesis import strategies as st
 
+from failsim.registry import EMPTY, KeyPath, KeyTree, Registry, Value, Win32, Win32Error
+from failsim.registry.registry import DATA_LIMIT, DEPTH_LIMIT, KEY_NAME_LIMIT, LEVELS_LIMIT, VALUE_NAME_LIMIT
 from tests.registry.strategies import paths, plain_trees, trees
 
 SOFTWARE = KeyPath.parse("SOFTWARE")

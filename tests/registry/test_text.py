@@ -5,9 +5,10 @@ from __future__ import annotations
 import codecs
 
 import pytest
-from failsim.text import TextError, is_code_page, read_text
 from hypothesis import given
 from hypothesis import strategies as st
+
+from failsim.text import TextError, is_code_page, read_text
 
 LINE = "reg add HKLM\\SOFTWARE\\Contoso /v Ort /d Zürich"
 

@@ -6,10 +6,10 @@ import json
 import re
 
 import pytest
-from failsim.registry import Type, Value, type_name, type_number
 from hypothesis import given
 from hypothesis import strategies as st
 
+from failsim.registry import Type, Value, type_name, type_number
 from tests.registry.strategies import numbers, texts, values
 
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import pytest
-from failsim.registry import NATIVE, WOW, KeyPath, as_typed, physical
 from hypothesis import given
 from hypothesis import strategies as st
 
+from failsim.registry import NATIVE, WOW, KeyPath, as_typed, physical
 from tests.registry.strategies import paths
 
 

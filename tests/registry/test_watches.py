@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from failsim.registry import EMPTY, Filter, KeyPath, Registry, Value, Win32, Win32Error
 from hypothesis import given
 from hypothesis import strategies as st
+
+from failsim.registry import EMPTY, Filter, KeyPath, Registry, Value, Win32, Win32Error
 
 SOFTWARE = KeyPath.parse("SOFTWARE")
 CONTOSO = SOFTWARE / "Contoso"

@@ -7,6 +7,7 @@ import re
 from pathlib import Path
 
 import pytest
+
 from failsim.registry import Win32, Win32Error
 
 # facts 107, 125, 126, as it stands there

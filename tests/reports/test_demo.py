@@ -8,11 +8,11 @@ import subprocess
 import sys
 from contextlib import suppress
 
-import failsim
 import pytest
-from failsim.report.demo import play
 from rich.console import Console
 
+import failsim
+from failsim.report.demo import play
 from tests.library import ROOT
 
 CALL = [sys.executable, "-m", "failsim", "demo", "--pause", "--page", os.devnull]

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
+from lxml import html
+
+import failsim
 from failsim.history.ledger import Ledger
 from failsim.registry import KeyPath, Value, physical
 from failsim.report.moment import ABSENT
-from lxml import html
-
 from tests.library import NAMES, ROOT, scenario
 from tests.reports import hostile
 

@@ -28,7 +28,6 @@ from failsim.report.colours import COLOURS  # noqa: E402
 from failsim.report.figures import Region  # noqa: E402
 from failsim.report.folder import MISSING  # noqa: E402
 from failsim.report.timeline import timeline  # noqa: E402
-
 from tests.library import NAMES, ROOT, scenario  # noqa: E402
 from tests.reports import hostile  # noqa: E402
 

@@ -7,14 +7,14 @@ import subprocess
 import sys
 from pathlib import Path
 
-import failsim
 import pytest
-from failsim.cli import main
-from failsim.judge.verdict import Verdict
-from failsim.report.folder import MISSING, RESERVED, Form, files, legal, write
 from hypothesis import given
 from hypothesis import strategies as st
 
+import failsim
+from failsim.cli import main
+from failsim.judge.verdict import Verdict
+from failsim.report.folder import MISSING, RESERVED, Form, files, legal, write
 from tests.library import ROOT, scenario
 
 EDIT = ROOT / "scenarios" / "offline-edit.yaml"

@@ -11,9 +11,12 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-import failsim
 import jsonschema
 import pytest
+from lxml import etree
+from markdown_it import MarkdownIt
+
+import failsim
 from failsim.history import events
 from failsim.history.lines import to_lines
 from failsim.history.schema import schema
@@ -22,9 +25,6 @@ from failsim.report.junit import junit
 from failsim.report.markdown import markdown
 from failsim.report.timeline import timeline
 from failsim.report.trace import trace
-from lxml import etree
-from markdown_it import MarkdownIt
-
 from tests.library import NAMES, ROOT, scenario
 from tests.reports import hostile
 

@@ -6,9 +6,9 @@ from functools import cache
 from importlib.util import find_spec
 
 import pytest
+
 from failsim.judge.verdict import Verdict
 from failsim.report.story import golden
-
 from tests import gallery
 from tests.library import NAMES
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
+
+import failsim
 from failsim.scenario.binding import Argument, bind
 from failsim.scenario.cmdlets import FOLLOWED, cmdlet
 from failsim.scenario.command import Request

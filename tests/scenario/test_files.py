@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+
 from failsim import run
 from failsim.registry import KeyPath, KeyTree, NameMap, Value, write_hive, write_reg
 from failsim.scenario.document import ScenarioError

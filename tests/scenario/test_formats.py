@@ -3,9 +3,9 @@
 import io
 import zipfile
 
-import failsim
 import pytest
 
+import failsim
 from tests.scenario.test_tickets import CLUSTER, EDIT, found
 
 COMPOUND = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + bytes(504)

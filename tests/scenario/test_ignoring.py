@@ -2,12 +2,12 @@
 
 import pickle
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli.ending import status
 from failsim.history.events import PassedOver
 from failsim.scenario.prose.resembling import resemblance
-
 from tests.scenario.test_tickets import CLUSTER, EDIT, found
 
 STOP, START = 'Stop-ClusterResource "License Server"', 'Start-ClusterResource "License Server"'

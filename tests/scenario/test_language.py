@@ -5,14 +5,14 @@ from __future__ import annotations
 import random
 import re
 
-import failsim
 import pytest
+
+import failsim
 from failsim.history import events
 from failsim.scenario import cluster_exe, powershell, reg_exe
 from failsim.scenario.cmdlets import FOLLOWED
 from failsim.scenario.cmdlets import PLAIN_ALIASES as ALIASES
 from failsim.shells.line import shell_for
-
 from tests import sizes
 from tests.scenario.language import BASE, ROWS, Row
 

@@ -11,11 +11,11 @@ import re
 import sys
 from functools import cache
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli.ending import status
 from failsim.scenario.scripted import is_script, taken_for_talk
-
 from tests.shells.procedures import PROCEDURES
 
 BRANCH = re.compile(r"^(?:If|Otherwise)\b.*:$", re.MULTILINE)

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cluster.profile import Profile
 from failsim.explore import shrink
 from failsim.scenario.building import as_text

@@ -3,6 +3,7 @@
 import random
 
 import pytest
+
 from failsim.registry import KeyPath, KeyTree, Value
 from failsim.scenario.prose import reading
 from failsim.scenario.prose.commands import Claim, Instruction, Left

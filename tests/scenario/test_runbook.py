@@ -5,12 +5,12 @@ from __future__ import annotations
 import random
 import re
 
-import failsim
 import pytest
-from failsim.scenario.model import After, At, Do, Fault
 from hypothesis import given
 from hypothesis import strategies as st
 
+import failsim
+from failsim.scenario.model import After, At, Do, Fault
 from tests import sizes
 from tests.library import RUNBOOKS, scenario
 

@@ -3,11 +3,11 @@
 import shlex
 
 import pytest
+
 from failsim.scenario import harmless_cmdlets
 from failsim.scenario.side_effects import is_harmless, may_change
 from failsim.shells.machine import Note, PassOver
 from failsim.shells.powershell.cmdlets import CMDLETS
-
 from tests.shells.alone import Alone
 
 HARMLESS = """

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli.ending import status
 
 CLUSTER = r"""scenario: A license server

@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from failsim.scenario.document import compose
-from failsim.scenario.written import write
 from hypothesis import given
 from hypothesis import strategies as st
 
+from failsim.scenario.document import compose
+from failsim.scenario.written import write
 from tests.library import FILES, NAMES, ROOT
 
 scalars = st.none() | st.booleans() | st.integers(-(10**6), 10**20) | st.text(max_size=30)

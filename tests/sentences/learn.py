@@ -20,9 +20,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import msgspec
+
 from failsim.scenario.prose import talk
 from failsim.scenario.prose.reading import read
-
 from tests.sentences import labelled
 from tests.sentences.labelled import HELD_OUT, TRAINING, rows
 

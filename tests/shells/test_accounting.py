@@ -2,13 +2,14 @@
 
 import json
 
-import failsim
 import pytest
+from msgspec.structs import replace
+
+import failsim
 from failsim.history.account import STOPPED, Location
 from failsim.history.lines import digest
 from failsim.shells.accounting import marked_lines
 from failsim.shells.powershell import closing, running
-from msgspec.structs import replace
 
 KEY = "SOFTWARE\\Contoso\\S"
 CLUSTER = failsim.loads(

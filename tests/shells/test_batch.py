@@ -4,14 +4,15 @@ import json
 import random
 from pathlib import Path
 
-import failsim
 import pytest
+from msgspec.structs import replace
+
+import failsim
 from failsim.history import events
 from failsim.scenario.model import Script, Step
 from failsim.scenario.words import Names
 from failsim.shells.batch.running import Batch
 from failsim.shells.surroundings import Surroundings
-from msgspec.structs import replace
 
 CASES = [json.loads(line) for line in Path(__file__).with_name("batch.jsonl").read_text("utf-8").splitlines()]
 KEY = "HKLM\\SOFTWARE\\Contoso\\T"

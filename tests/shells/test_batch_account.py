@@ -2,8 +2,10 @@
 
 import json
 
-import failsim
 import pytest
+from msgspec.structs import replace
+
+import failsim
 from failsim.history.account import Location
 from failsim.scenario.model import Script, Step
 from failsim.scenario.words import Names
@@ -13,8 +15,6 @@ from failsim.shells.batch.state import Shell
 from failsim.shells.inputs import Inputs
 from failsim.shells.machine import Answer, End, Enter, Note, PassOver, Pause
 from failsim.shells.surroundings import Surroundings
-from msgspec.structs import replace
-
 from tests.shells.test_batch import CLUSTER, KEY
 
 EDIT = f"reg add {KEY} /v Port /t REG_DWORD /d 1 /f"

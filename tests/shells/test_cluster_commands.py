@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from functools import cache
 
-import failsim
 import pytest
+
+import failsim
 from failsim.history import events
 
 CLUSTER = """

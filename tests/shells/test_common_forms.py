@@ -2,10 +2,10 @@
 
 import json
 
-import failsim
 import pytest
-from failsim.shells.powershell.doubt import Survey
 
+import failsim
+from failsim.shells.powershell.doubt import Survey
 from tests.shells.test_accounting import port, run
 
 TABLE = "$edit = @{ Path = 'KEY'; Name = 'Port'; Value = 7 }\n"

@@ -10,10 +10,10 @@ from collections import Counter
 from pathlib import Path
 
 import pytest
+
 from failsim.shells.machine import PassOver
 from failsim.shells.powershell.values import Unclear, text_of
 from failsim.shells.surroundings import SyntaxProblem
-
 from tests.shells.alone import Alone
 
 FILES = {

@@ -2,8 +2,9 @@
 
 import json
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cli.ending import status
 
 KEY = "SOFTWARE\\Contoso\\S"

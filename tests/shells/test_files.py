@@ -2,9 +2,9 @@
 
 import json
 
-import failsim
 import pytest
 
+import failsim
 from tests.shells.ports import KEY, ports, rehearsed
 
 CLUSTER = r"""scenario: A service whose settings no checkpoint holds

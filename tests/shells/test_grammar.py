@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+
 from failsim.shells.powershell.reading import read
 from failsim.shells.surroundings import SyntaxProblem
-
 from tests.shells.grammar import seen
 from tests.shells.procedures import PROCEDURES
 

@@ -1,8 +1,8 @@
 """What is asked before a write is answered where the answer is certain, and else said to be not known."""
 
-import failsim
 import pytest
 
+import failsim
 from tests.shells.guards import BATCH, CLUSTER, POWERSHELL
 
 EDIT = r"reg add HKLM\SOFTWARE\Contoso\S /v Port /t REG_DWORD /d 1 /f"

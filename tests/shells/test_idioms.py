@@ -3,10 +3,10 @@
 import re
 from pathlib import Path
 
-import failsim
 import pytest
-from failsim.cli.ending import status
 
+import failsim
+from failsim.cli.ending import status
 from tests.scenario.test_tickets import CLUSTER
 
 SHORT = {

@@ -2,11 +2,11 @@
 
 import json
 
-import failsim
 import pytest
+
+import failsim
 from failsim.shells.powershell.compiling import Compiler
 from failsim.shells.powershell.reading import read
-
 from tests.shells.test_doubt import CLUSTER, EDIT
 
 VALID = [

@@ -3,8 +3,9 @@
 import json
 import sys
 
-import failsim
 import pytest
+
+import failsim
 from failsim import patterns
 from failsim.cli.ending import status
 from failsim.explore import executors

@@ -5,10 +5,10 @@ import random
 import re
 from pathlib import Path
 
-import failsim
 import pytest
-from failsim.history import events
 
+import failsim
+from failsim.history import events
 from tests import sizes
 
 KEY = "SOFTWARE\\Contoso\\S"

@@ -4,8 +4,10 @@ import json
 import sys
 from types import SimpleNamespace
 
-import failsim as sim
 import pytest
+from msgspec.structs import replace
+
+import failsim as sim
 from failsim.history import events
 from failsim.registry import KeyPath, Value
 from failsim.scenario.command import Command, OnResource, ResourceVerb, SetValue, Shell, Target
@@ -13,7 +15,6 @@ from failsim.scenario.model import Script, Step
 from failsim.shells import starting
 from failsim.shells.machine import Answer, Clock, End, Enter, Look, PassOver, Pause, Say
 from failsim.shells.reasons import MARK_HARMLESS
-from msgspec.structs import replace
 
 
 @pytest.fixture(scope="module", autouse=True)

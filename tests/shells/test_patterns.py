@@ -5,9 +5,9 @@ import random
 import re
 
 import pytest
+
 from failsim import patterns
 from failsim.patterns import PatternLimitError, compiled
-
 from tests import sizes
 
 ATOMS = ("a", "b", "ab", ".", "[ab]", r"\w", "A", r"\1", "(?(1)a|b)")

@@ -5,12 +5,12 @@ import random
 from collections import defaultdict
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.shells.machine import End
 from failsim.shells.powershell import running
 from failsim.shells.surroundings import SyntaxProblem
-
 from tests import sizes
 from tests.shells.alone import KEY, START, Alone, tree_of
 

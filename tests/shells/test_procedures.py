@@ -2,10 +2,10 @@
 
 import re
 
-import failsim
 import pytest
-from failsim.cli.ending import status
 
+import failsim
+from failsim.cli.ending import status
 from tests.shells.procedures import PROCEDURES
 
 FROM_BEST = ("kept", "superseded", "unprotected", "stranded", "lost", "rejected")

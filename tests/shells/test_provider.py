@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+
 from failsim import Run, loads, run, runbook
 
 CLUSTER = loads(r"""

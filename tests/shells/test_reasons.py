@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
 
+import failsim
 from tests.library import ROOT
 
 CLUSTER = ROOT / "scenarios" / "offline-edit.yaml"

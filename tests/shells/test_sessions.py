@@ -1,8 +1,8 @@
 """A PSSession keeps what its blocks have set, for itself alone (about_PSSessions)."""
 
-import failsim
 import pytest
 
+import failsim
 from tests.scenario.test_tickets import CLUSTER
 
 SET = r"Set-ItemProperty HKLM:\SOFTWARE\Kestrel\License Seats"

@@ -16,13 +16,13 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
 
-import failsim
 import pytest
 from click.testing import CliRunner
+
+import failsim
 from failsim.cli.examples import examples
 from failsim.judge.fate import causes
 from failsim.scenario.model import FaultKind
-
 from tests.library import ROOT
 
 DOCS = ROOT / "sim" / "docs"

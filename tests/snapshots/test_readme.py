@@ -10,7 +10,6 @@ from pathlib import Path
 
 from failsim.history.verdict import Cause, Fate
 from failsim.registry import KeyPath, KeyTree, Value, write_hive, write_reg
-
 from tests.library import ROOT
 
 README = (ROOT / "README.md").read_text(encoding="utf-8")

@@ -6,8 +6,9 @@ Port is set to is a global update; a node that is lost is missed 7 s later, and 
 
 from __future__ import annotations
 
-import failsim
 import msgspec
+
+import failsim
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.verdict import Fate

@@ -6,8 +6,9 @@ start and 1 s to stop; LooksAlive is asked at 5, 10, 15 s and so on, IsAlive at 
 
 from __future__ import annotations
 
-import failsim
 import msgspec
+
+import failsim
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.scenario.model import Scenario

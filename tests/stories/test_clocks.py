@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
+
+import failsim
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.lines import from_lines, to_lines
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
-
 from tests.library import scenario
 from tests.stories.policies import told
 

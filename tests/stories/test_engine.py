@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+
 from failsim.checkpoint import effects as e
 from failsim.checkpoint.effects import Checkpoint, Image, Op, Trigger, Woken
 from failsim.checkpoint.engine import (

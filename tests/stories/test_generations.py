@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cluster.profile import Profile
 from failsim.history import events
 from failsim.history.lines import to_lines
 from failsim.simulated.run import run
-
 from tests import sizes
 from tests.library import NAMES, scenario
 from tests.reference.timeline import generate, to_yaml, with_policies

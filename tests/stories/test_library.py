@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
-from failsim.history.verdict import Cause, Fate
 from msgspec.structs import replace
 
+import failsim
+from failsim.history.verdict import Cause, Fate
 from tests.library import FILES, NAMES, ROOT, scenario
 
 

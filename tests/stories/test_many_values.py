@@ -6,12 +6,12 @@ import cProfile
 import io
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.report.markdown import markdown
 from failsim.report.scenario_result import show
 from failsim.report.terminal import console
-
 from tests.library import ROOT
 
 MANY = 300

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.history import events
 from failsim.history.lines import to_lines
-
 from tests.cli.test_command_line import called
 from tests.laws.test_beats import run as run_as
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
+
+import failsim
 
 CLUSTER = r"""scenario: A group that goes somewhere
 cluster:

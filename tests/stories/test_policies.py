@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
+
+import failsim
 from failsim.history import events
 from failsim.simulated.run import run
-
 from tests.library import scenario
 from tests.stories.policies import STORIES, told
 

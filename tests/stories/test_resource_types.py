@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-import failsim
 import pytest
+
+import failsim
 from failsim.history.events import ResourceState
 from failsim.history.resource_types import ResourceType
 

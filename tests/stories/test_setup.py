@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import failsim
 import pytest
+
+import failsim
 from failsim.cluster.plan import guid
 from failsim.history import events
 from failsim.history.lines import from_lines, to_lines
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath, KeyTree, Value, write_hive
-
 from tests.scenario.language import BASE, OFF
 
 GROUP = "Print Group"

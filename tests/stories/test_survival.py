@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from itertools import combinations, permutations
 
-import failsim
 import pytest
+
+import failsim
 
 YES, NO, HALF = 1.0, 0.0, 0.5
 """Of all ways in which the nodes can fail, the share that the cluster survives; `HALF` is its "50/50"."""

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+
 from failsim.live.wine import Agent, Prefix, missing
 
 

@@ -14,7 +14,6 @@ from contextlib import suppress
 from failsim.live.wine import Agent
 from failsim.registry import EMPTY, Filter, KeyPath, KeyTree, Registry, Value, Win32, Win32Error, upcase
 from failsim.registry.registry import DATA_LIMIT, DEPTH_LIMIT, KEY_NAME_LIMIT, LEVELS_LIMIT, VALUE_NAME_LIMIT
-
 from tests.wine.ledger import Met
 
 HOME = KeyPath.parse(r"SOFTWARE\failsim-lockstep")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+
 from failsim.live import wine
 from failsim.live.wine import Prefix, WineError
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, Win32, Win32Error

@@ -19,7 +19,6 @@ import failsim
 from failsim.history import events
 from failsim.live.wine import Agent, Prefix
 from failsim.registry import EMPTY, KeyTree, diff
-
 from tests import sizes
 from tests.wine.command_lines import CASES, FILES, HOME, START
 from tests.wine.ledger import Met, differences

@@ -14,10 +14,10 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+
 from failsim.live.wine import Agent, Prefix
 from failsim.registry import Filter, KeyPath, KeyTree, Registry, Value, upcase
 from failsim.registry.registry import DATA_LIMIT, DEPTH_LIMIT, KEY_NAME_LIMIT, LEVELS_LIMIT, VALUE_NAME_LIMIT
-
 from tests import sizes
 from tests.wine.lockstep import HOME, ROOT, Lockstep
 

@@ -6,11 +6,11 @@ The commands lose their `\\NODE\`, because Wine's reg.exe cannot reach another m
 from __future__ import annotations
 
 import pytest
+
 from failsim.history import events
 from failsim.judge.tool import Tool
 from failsim.live.wine import Agent, Ran
 from failsim.registry import KeyTree, Value
-
 from tests import sizes
 from tests.quoting import cases
 

@@ -12,6 +12,7 @@ from enum import StrEnum
 from typing import Any, TypeVar
 
 import msgspec
+
 from failsim.registry import Change, KeyPath, KeyTree, Win32
 
 T = TypeVar("T")

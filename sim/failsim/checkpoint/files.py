@@ -14,6 +14,7 @@ from collections.abc import Callable
 from typing import Any, Final, TypeVar
 
 import msgspec
+
 from failsim.checkpoint.effects import Op
 from failsim.registry import KeyTree, RegEntry, RegFile, Win32
 

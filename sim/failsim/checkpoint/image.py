@@ -18,6 +18,7 @@ from hashlib import sha256
 from typing import Any
 
 import msgspec
+
 from failsim.checkpoint.files import (
     UNREADABLE,
     ClaimFile,

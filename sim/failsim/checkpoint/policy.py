@@ -24,6 +24,7 @@ from collections.abc import Iterable, Iterator
 from enum import StrEnum
 
 import msgspec
+
 from failsim.registry import Change, ChangeKind, KeyPath, KeyTree, Value, diff, upcase
 
 HIVE = KeyPath.parse("failsim")

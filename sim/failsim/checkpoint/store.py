@@ -27,6 +27,7 @@ from functools import lru_cache
 from urllib.parse import quote
 
 import msgspec
+
 from failsim.checkpoint.effects import Image, Op
 from failsim.checkpoint.files import (
     ROOT,

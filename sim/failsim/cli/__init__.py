@@ -15,6 +15,7 @@ from importlib import import_module
 from types import ModuleType
 
 import click
+
 from failsim import __version__
 from failsim.cli.ending import Ending
 

@@ -8,6 +8,7 @@ from importlib.resources import files
 from pathlib import Path
 
 import click
+
 from failsim.cli.ending import fail
 from failsim.cli.options import as_json, examples
 from failsim.cli.output import print_json, write

@@ -8,6 +8,7 @@ from importlib.resources import files
 from pathlib import Path
 
 import click
+
 from failsim.api import loads, run
 from failsim.cli import options, output
 from failsim.cli.ending import fail

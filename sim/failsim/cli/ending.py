@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
+
 from failsim.judge.result import exit_code
 from failsim.protection import OverwriteError, protecting
 

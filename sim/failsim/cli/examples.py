@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import click
+
 from failsim.cli import options
 from failsim.cli.ending import fail
 from failsim.report.terminal import console, printable, say

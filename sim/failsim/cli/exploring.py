@@ -8,6 +8,7 @@ from contextlib import nullcontext
 from typing import Any
 
 import click
+
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 import click
+
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli.ending import fail, note, status_of

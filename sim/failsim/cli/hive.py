@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import click
+
 from failsim.cli.ending import fail, note
 from failsim.cli.options import examples
 from failsim.cli.output import write

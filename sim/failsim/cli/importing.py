@@ -6,6 +6,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import click
+
 from failsim.api import scenario_imported, write_imported
 from failsim.cli import options
 from failsim.cli.ending import fail, note

@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import click
+
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
 from failsim.cli.ending import ending_with, fail, status_of

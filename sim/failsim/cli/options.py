@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 import click
+
 from failsim.checkpoint.policy import Policy
 from failsim.cli.ending import fail, note
 from failsim.cluster.profile import Profile

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 import click
+
 from failsim import api
 from failsim.cli.ending import fail, note
 from failsim.explore.check import Check

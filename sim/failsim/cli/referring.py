@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import click
 import msgspec
+
 from failsim.cli import options
 from failsim.cli.ending import fail
 from failsim.cli.output import print_json

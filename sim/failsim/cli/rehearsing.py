@@ -12,6 +12,7 @@ from functools import cache, partial
 from typing import Any
 
 import click
+
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import click
+
 from failsim import api
 from failsim.cli import options
 from failsim.cli.ending import fail, note, status

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from itertools import product
 
 import click
+
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options

@@ -7,6 +7,7 @@ from hashlib import sha256
 from pathlib import Path
 
 import click
+
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options

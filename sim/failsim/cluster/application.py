@@ -15,6 +15,7 @@ from enum import StrEnum
 from functools import lru_cache
 
 import msgspec
+
 from failsim.history.events import Misfit
 from failsim.registry import KeyPath, KeyTree, Value, physical
 

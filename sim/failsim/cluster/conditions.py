@@ -7,6 +7,7 @@ world waits for the same.
 from __future__ import annotations
 
 import msgspec
+
 from failsim.cluster.network import Link, Missed
 from failsim.cluster.reservation import Reservation
 from failsim.cluster.state import PENDING, Cluster, NodeState, Stage, State

@@ -14,11 +14,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
 
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import Checkpoint
 from failsim.cluster.plan import ClusterPlan, GroupPlan, QuorumPlan, ResourcePlan, ResourceType, guid
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value
 from failsim.registry.tree import NameMap
-from msgspec.structs import replace
 
 ROOT = KeyPath.parse("Cluster")
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import msgspec
+
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import Condition
 from failsim.cluster.network import Link

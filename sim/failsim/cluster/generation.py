@@ -12,6 +12,7 @@ from __future__ import annotations
 from enum import StrEnum
 
 import msgspec
+
 from failsim.checkpoint.obligations import Obligations
 
 MILLISECOND = 1_000

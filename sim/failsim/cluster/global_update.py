@@ -17,6 +17,7 @@ Codes:    ERROR_CLUSTER_DATABASE_SEQMISMATCH (5083) where an update is not the n
 from __future__ import annotations
 
 import msgspec
+
 from failsim.checkpoint.effects import Op
 from failsim.checkpoint.files import LogRecord
 from failsim.cluster.effects import Operation, sleep, stop_service

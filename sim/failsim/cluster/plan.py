@@ -10,6 +10,7 @@ import uuid
 from functools import lru_cache
 
 import msgspec
+
 from failsim.checkpoint.obligations import Obligations
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.application import Need, Reads

@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from typing import NewType
 
 import msgspec
+
 from failsim.cluster.generation import Generation, Number, Profile
 from failsim.cluster.profiles.nt4 import NT4
 from failsim.cluster.profiles.wsfc import WSFC

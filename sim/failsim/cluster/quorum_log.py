@@ -21,6 +21,8 @@ import re
 from enum import StrEnum
 
 import msgspec
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import Op
 from failsim.checkpoint.files import ROOT as FOLDER
 from failsim.checkpoint.files import DatabaseFile, LogFile, LogRecord, delete, list_folder, read_file
@@ -29,7 +31,6 @@ from failsim.checkpoint.store import Contested, Tenure, aside_name, newer_claim,
 from failsim.cluster.database import ROOT
 from failsim.cluster.global_update import Copy, applied
 from failsim.registry import EMPTY, KeyTree, Win32
-from msgspec.structs import replace
 
 LOG = "quolog.log"
 _CHECKPOINT = re.compile(r"Chk(\d+)\.tmp")

@@ -16,6 +16,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import msgspec
+
 from failsim.cluster.state import Cluster, Stage
 
 Hearing = frozenset[tuple[str, str]]

@@ -13,12 +13,13 @@ from __future__ import annotations
 from typing import TypeVar
 
 import msgspec
+from msgspec.structs import replace
+
 from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan, ResourceType
 from failsim.cluster.profile import Profile
 from failsim.cluster.state import OFFLINE, PENDING, Cluster, Group, NodeState, State, with_node, with_votes
 from failsim.cluster.votes import Model
 from failsim.registry import Value, Win32
-from msgspec.structs import replace
 
 T = TypeVar("T")
 

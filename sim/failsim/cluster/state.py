@@ -15,6 +15,7 @@ from functools import lru_cache
 from itertools import filterfalse
 
 import msgspec
+
 from failsim.cluster.network import Link, Loss
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile

@@ -16,6 +16,8 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
+
 from failsim.clusters.folder import BRING
 from failsim.clusters.model import Cluster, ClusterError, Local, Resource, Unread, differ, same
 from failsim.clusters.reader import read_cluster
@@ -26,7 +28,6 @@ from failsim.judge.tool import Tool
 from failsim.quoting import TargetShell
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Value, as_typed, diff
 from failsim.registry.placeholders import MASKED as MASKED  # noqa: PLC0414 - released under this name
-from msgspec.structs import replace
 
 ONLINE, OFFLINE, WAITING, FAILED = "Online", "Offline", "WaitingToComeOnline", "Failed"
 NO_CHECKPOINTS = "checkpoints of "

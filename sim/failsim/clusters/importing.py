@@ -18,6 +18,7 @@ from collections.abc import Iterable
 from typing import Any
 
 import msgspec
+
 from failsim.clusters.audit import outside, outside_checkpoints
 from failsim.clusters.model import Cluster, ClusterError, Group, Resource, named, same
 from failsim.clusters.printed import is_cut

@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from datetime import datetime
 
 import msgspec
+
 from failsim.registry import EMPTY, KeyPath, KeyTree, Type, Value, as_typed, physical, upcase
 from failsim.registry.files import with_end
 from failsim.registry.placeholders import MASKED

@@ -12,6 +12,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.clusters import words
 from failsim.clusters.folder import ABOUT, BRING, files_of
 from failsim.clusters.gathered import UNREADABLE, gathered, key_by_name, reason, whose
@@ -50,7 +52,6 @@ from failsim.registry import (
 from failsim.registry.files import without_classes
 from failsim.registry.hive import SIGNATURE
 from failsim.text import TextError, read_text
-from msgspec.structs import replace
 
 DATABASES = ("cluster.reg", "cluster.hiv")
 

@@ -11,10 +11,11 @@ Units: microseconds of simulated time.
 
 from __future__ import annotations
 
+from msgspec import Struct
+
 from failsim.cluster.state import Cluster
 from failsim.driver.flights import Flight
 from failsim.driver.ground import Clock
-from msgspec import Struct
 
 FIRST = -(2**40)
 """The order of beats among what comes due at one instant lies below that of everything else."""

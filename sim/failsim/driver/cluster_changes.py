@@ -7,6 +7,8 @@ A change is one global update (fact 87): all of it at once, or none.
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import Checkpoint
 from failsim.cluster import database, quorum_log, setup
 from failsim.cluster.node import LeaveCluster
@@ -18,7 +20,6 @@ from failsim.driver.outcomes import Edit
 from failsim.driver.world import World
 from failsim.history import events
 from failsim.registry import ChangeKind, KeyPath, KeyTree, diff
-from msgspec.structs import replace
 
 
 def intended(world: World, change: Change, here: str) -> tuple[Edit, ...]:

@@ -6,6 +6,9 @@ Sources: facts 14-22 (checkpoint control codes), 118-126; where an error's numbe
 
 from __future__ import annotations
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import Op
 from failsim.checkpoint.engine import add_checkpoint, remove_checkpoint
 from failsim.cluster import database, quarantine, setup, state
@@ -47,8 +50,6 @@ from failsim.scenario.command import (
     ServiceVerb,
     Shell,
 )
-from msgspec import Struct
-from msgspec.structs import replace
 
 
 class ChangeList(Operation, frozen=True):

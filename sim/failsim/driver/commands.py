@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from msgspec import Struct
+
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import Condition
 from failsim.cluster.effects import sleep
@@ -15,7 +17,6 @@ from failsim.driver.writes import make
 from failsim.history import events
 from failsim.scenario.command import FOREVER, Shell
 from failsim.scenario.model import App
-from msgspec import Struct
 
 
 class MakeEdit(Struct, frozen=True):

@@ -9,6 +9,8 @@ Facts:    facts 85, 86.
 
 from __future__ import annotations
 
+from msgspec import Struct
+
 from failsim.checkpoint.effects import Op
 from failsim.checkpoint.engine import SAVE_FAILED, SOURCE
 from failsim.cluster import quorum_log
@@ -19,7 +21,6 @@ from failsim.driver.ground import UnreachableError
 from failsim.driver.world import Performers, World
 from failsim.history import events
 from failsim.registry import Win32
-from msgspec import Struct
 
 INTERVAL = ("database_checkpoint", "quorum")
 """The beats at which a checkpoint is due."""

@@ -10,6 +10,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import EnterList, LeaveList
 from failsim.checkpoint.files import LogRecord
 from failsim.cluster import database
@@ -19,8 +22,6 @@ from failsim.cluster.setup import Change
 from failsim.driver.outcomes import Edit
 from failsim.registry import EMPTY, KeyPath, KeyTree, Registry, Value
 from failsim.scenario.command import SetParameters, Shell
-from msgspec import Struct
-from msgspec.structs import replace
 
 
 class Purpose(Struct, frozen=True):

@@ -6,6 +6,8 @@ a node that is down) is recorded and changes nothing.
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from failsim.cluster import database, quorum_log, state
 from failsim.cluster.conditions import Started
 from failsim.cluster.network import Link
@@ -19,7 +21,6 @@ from failsim.history import events
 from failsim.registry import KeyPath, Win32Error
 from failsim.scenario.model import Fault, FaultKind
 from failsim.scenario.times import format_time
-from msgspec.structs import replace
 
 OPPOSITE = {
     FaultKind.CRASH: FaultKind.BOOT,

@@ -11,11 +11,12 @@ from collections.abc import Iterable, Iterator
 from operator import attrgetter
 from typing import Any
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import Condition
 from failsim.cluster.effects import Operation
-from msgspec import Struct
-from msgspec.structs import replace
 
 IN_FLIGHT = object()
 """What a performer answers when the effect takes time."""

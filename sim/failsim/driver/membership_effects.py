@@ -9,6 +9,9 @@ Holds:   at most one view is active, and one node holds the disk, unless it igno
 
 from __future__ import annotations
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import Op
 from failsim.checkpoint.engine import SOURCE
 from failsim.cluster import conditions, effects, state
@@ -26,8 +29,6 @@ from failsim.driver.node_registries import Flush
 from failsim.driver.world import Performers, World
 from failsim.history import events
 from failsim.registry import Win32
-from msgspec import Struct
-from msgspec.structs import replace
 
 
 class Arrive(Struct, frozen=True):

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from pathlib import PureWindowsPath
 
+from msgspec import Struct
+
 from failsim.checkpoint import effects as engine
 from failsim.checkpoint.effects import Checkpoint, Woken
 from failsim.cluster import database, effects
@@ -23,7 +25,6 @@ from failsim.history import events
 from failsim.registry import KeyPath, RegFile, physical
 from failsim.scenario.command import QUORUM
 from failsim.scenario.words import same_file
-from msgspec import Struct
 
 
 class Flush(Operation, frozen=True):

@@ -10,6 +10,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from failsim.checkpoint import effects as engine
 from failsim.checkpoint.effects import Checkpoint
 from failsim.checkpoint.engine import OWN_SOURCE, SOURCE, STORE_DAMAGED
@@ -27,7 +29,6 @@ from failsim.history import events
 from failsim.history.events import Trigger
 from failsim.registry import KeyTree
 from failsim.scenario.model import FaultKind
-from msgspec.structs import replace
 
 
 def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bool) -> None:

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby
 
 import msgspec
+
 from failsim.history.account import Status
 from failsim.history.events import Change
 from failsim.registry import KeyPath, KeyTree, Value, Win32

@@ -8,6 +8,8 @@ Units:   microseconds.
 
 from __future__ import annotations
 
+from msgspec import Struct
+
 from failsim.cluster import effects, state
 from failsim.cluster.application import disabled, misfit
 from failsim.cluster.plan import ResourceType
@@ -16,7 +18,6 @@ from failsim.cluster.state import Process
 from failsim.driver.flights import Flight, Running, host_of
 from failsim.driver.world import Landings, Performers, World
 from failsim.history import events
-from msgspec import Struct
 
 
 class Overdue(Struct, frozen=True):

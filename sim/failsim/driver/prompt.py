@@ -11,6 +11,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from msgspec import Struct
+
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import Condition
 from failsim.cluster.state import State
@@ -26,7 +28,6 @@ from failsim.registry import Win32
 from failsim.scenario.command import FOREVER, Command, NodeVerb, OnGroup, OnNode, OnResource, Shell
 from failsim.scenario.model import App, Do
 from failsim.scenario.side_effects import only_reads
-from msgspec import Struct
 
 
 class Asked(Struct, frozen=True):

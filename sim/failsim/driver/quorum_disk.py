@@ -15,6 +15,7 @@ from collections.abc import Callable
 from typing import Any
 
 import msgspec
+
 from failsim.checkpoint import store
 from failsim.checkpoint.effects import Checkpoint, Image, Op
 from failsim.checkpoint.files import ImageFile, LogFile, LogRecord

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import re
 
+from msgspec.structs import replace
+
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.state import State
 from failsim.driver.world import World
 from failsim.registry import RegFile
 from failsim.scenario.command import Command, ExportKey, ImportFile, RestoreKey, SaveKey
 from failsim.shells.disks import Disks, RunFile, registry_file
-from msgspec.structs import replace
 
 OnFile = ImportFile | ExportKey | SaveKey | RestoreKey
 """What reads a file, or writes one."""

@@ -10,6 +10,8 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.cluster import database
 from failsim.driver import node_registries, unknown_keys, updates
 from failsim.driver.databases import Purpose
@@ -26,7 +28,6 @@ from failsim.registry import KeyPath, KeyTree, Registry, Win32, Win32Error
 from failsim.registry.registry import check_value
 from failsim.scenario.command import Command, ImportFile, RegistryRequest, SetParameters, Target
 from failsim.scenario.model import App, Do
-from msgspec.structs import replace
 
 
 def begin_edits(world: World, index: int, act: Do | App, command: Command) -> Asked:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from pathlib import PurePath
 
+from msgspec.structs import asdict, replace
+
 from failsim.checkpoint.policy import HIVE, Policy, base_key
 from failsim.cluster import database, state
 from failsim.cluster.membership import HearNode
@@ -26,7 +28,6 @@ from failsim.history.ledger import Ledger
 from failsim.registry import KeyTree, physical
 from failsim.scenario.model import After, App, At, Do, Fault, Scenario, Script, Step
 from failsim.shells.machine import Pause
-from msgspec.structs import asdict, replace
 
 QUIET = 60_000_000
 """Without `until` a run ends this long after its last step has completed, microseconds, and not before it is at rest.

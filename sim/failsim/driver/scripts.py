@@ -8,6 +8,9 @@ Assumed:  from one command of a script to the next it takes `PAUSE`.
 
 from __future__ import annotations
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import Op
 from failsim.cluster.effects import HandOver, Operation, lapse
 from failsim.driver.cluster_commands import ask as ask_cluster
@@ -30,8 +33,6 @@ from failsim.shells.accounting import entry_of
 from failsim.shells.machine import Answer, Ask, Clock, End, Enter, Look, Note, PassOver, Pause, Say
 from failsim.shells.surroundings import Surroundings, names_of
 from failsim.shells.watching import watched
-from msgspec import Struct
-from msgspec.structs import replace
 
 PAUSE = 10_000
 """Microseconds; so a loop that waits for a state without sleeping does not stand still."""

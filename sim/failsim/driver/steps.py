@@ -7,6 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import Op
 from failsim.cluster import database
 from failsim.cluster.conditions import Condition
@@ -27,8 +30,6 @@ from failsim.scenario.cluster_names import NAME_IT, is_certainly_this, why_other
 from failsim.scenario.command import FOREVER, STATE_WAIT, AddCheckpoints, Command, RegistryRequest, SetParameters, Shell
 from failsim.scenario.model import After, App, At, Do, Fault, Script, Step
 from failsim.shells.surroundings import names_of
-from msgspec import Struct
-from msgspec.structs import replace
 
 
 class TakeUp(Struct, frozen=True):

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from msgspec.structs import replace
+
 from failsim.cluster import database
 from failsim.driver.outcomes import Outcome, done
 from failsim.driver.world import World
@@ -32,7 +34,6 @@ from failsim.scenario.command import (
 )
 from failsim.shells.described import HIDDEN_DATA, Described
 from failsim.shells.machine import Enter
-from msgspec.structs import replace
 
 _UNKNOWN = Value.sz(NOT_COLLECTED)
 

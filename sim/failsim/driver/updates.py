@@ -12,6 +12,8 @@ Facts:    facts 86, 87 and 91; KB 217147.
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from failsim.checkpoint import effects as engine
 from failsim.checkpoint.files import LogRecord
 from failsim.cluster import database, effects, global_update, quorum_log, state
@@ -39,7 +41,6 @@ from failsim.registry import (
     apply_reg,
 )
 from failsim.scenario.command import SetParameters
-from msgspec.structs import replace
 
 LOCKER_FAILED = (Win32.RPC_S_SERVER_UNAVAILABLE, Win32.TIMEOUT)
 """What a sender is told whose locker has failed (the numbers are assumed)."""

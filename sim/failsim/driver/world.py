@@ -16,6 +16,9 @@ from itertools import compress
 from operator import is_not
 from typing import Any
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.checkpoint.effects import Checkpoint
 from failsim.checkpoint.engine import SOURCE
 from failsim.checkpoint.store import Tenure
@@ -37,8 +40,6 @@ from failsim.history.ledger import Ledger
 from failsim.registry import KeyPath, KeyTree, Win32
 from failsim.scenario.model import Step
 from failsim.shells.disks import Content, Place
-from msgspec import Struct
-from msgspec.structs import replace
 
 
 class Reply(Struct, frozen=True):

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
+from msgspec import Struct
+
 from failsim.history.account import Entry, Status
 from failsim.judge.monitor import Monitor
-from msgspec import Struct
 
 
 class Accounts(Struct):

@@ -16,6 +16,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from msgspec.structs import replace
+
 from failsim.checkpoint.policy import Policy
 from failsim.explore.blame import (
     NEAR,
@@ -42,7 +44,6 @@ from failsim.scenario.command import RegistryRequest
 from failsim.scenario.model import App, Do, Scenario, Script, Step
 from failsim.scenario.words import CommandError
 from failsim.shells.surroundings import SyntaxProblem
-from msgspec.structs import replace
 
 SCHEDULES = 100
 """Through so many schedules of an open scenario an advice is followed."""

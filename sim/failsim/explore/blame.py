@@ -21,6 +21,8 @@ from itertools import islice
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
+
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.generation import SECOND
 from failsim.cluster.profile import Window
@@ -35,7 +37,6 @@ from failsim.judge.telling import clock
 from failsim.judge.tool import Tool
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import At, Do, Scenario
-from msgspec.structs import replace
 
 AT_MOST = 600
 """So many runs are made for one write; a change that is not among them is not found."""

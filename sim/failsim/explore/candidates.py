@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
+from msgspec import Struct
+
 from failsim.explore import rewrites
 from failsim.explore.barriers import Barriers
 from failsim.explore.effects import Kind, Run, changes_cluster
@@ -18,7 +20,6 @@ from failsim.registry import KeyPath, as_typed, physical
 from failsim.scenario.command import CreateKey, DeleteKey, DeleteValue, DeleteValues, OnNode
 from failsim.scenario.elsewhere import REMOTE, is_done, is_shown, named, named_instead, session, with_all
 from failsim.scenario.rearranging import Procedure
-from msgspec import Struct
 
 NEAR = 12
 """How many lines above an edit may name its node."""

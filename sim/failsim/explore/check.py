@@ -13,6 +13,9 @@ from contextlib import suppress
 from functools import cache
 from typing import Any
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.checkpoint.policy import Policy
 from failsim.driver.choices import Pinned, quiet
 from failsim.driver.faults import parameters
@@ -42,8 +45,6 @@ from failsim.history.verdict import Fate
 from failsim.judge.result import decide
 from failsim.scenario.model import Do, May, Scenario
 from failsim.simulated.run import begun
-from msgspec import Struct
-from msgspec.structs import replace
 
 ALONE = 500
 """Schedules that are not worth the start of other processes."""

@@ -11,6 +11,8 @@ from collections.abc import Callable, Iterator, Sequence
 from difflib import SequenceMatcher
 from itertools import islice
 
+from msgspec import Struct
+
 from failsim.checkpoint.policy import Policy
 from failsim.explore.barriers import spoiled_layout
 from failsim.explore.candidates import Candidate, Candidates, lost_lines, wiping_lines
@@ -23,7 +25,6 @@ from failsim.judge.verdict import Verdict
 from failsim.scenario.document import ScenarioError
 from failsim.scenario.model import Scenario, Script
 from failsim.shells.tracing import recording
-from msgspec import Struct
 
 EFFORT = 20_000
 """The number of events in all trial runs for one procedure, which take about ten seconds."""

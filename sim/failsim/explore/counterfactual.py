@@ -11,6 +11,8 @@ from collections.abc import Sequence
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
+
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Span, Window
 from failsim.explore.accounts import Accounts
@@ -25,7 +27,6 @@ from failsim.scenario.command_text import Files, Names, parse_command
 from failsim.scenario.model import After, At, Do, Fault, Scenario, Script, Step
 from failsim.scenario.words import MoreError
 from failsim.shells.choosing import shell_for
-from msgspec.structs import replace
 
 OF_STEPS = ("step", "quorum-slow", "for")
 """The choices of a step's own, which have its number in their name."""

@@ -12,6 +12,8 @@ from collections.abc import Iterator
 from itertools import takewhile
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.generation import MINUTE
 from failsim.cluster.plan import ClusterPlan
@@ -28,7 +30,6 @@ from failsim.scenario.model import Do, Fault, FaultKind, May, Scenario, Script
 from failsim.scenario.side_effects import only_reads
 from failsim.scenario.times import format_time
 from failsim.scenario.written import write
-from msgspec.structs import replace
 
 RESTART = 5 * MINUTE
 """A node is gone for so long when it restarts, microseconds."""

@@ -16,6 +16,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
 from itertools import combinations, zip_longest
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath
@@ -25,8 +28,6 @@ from failsim.scenario.model import Do, Scenario
 from failsim.scenario.side_effects import only_reads
 from failsim.shells.machine import Answer, End, Enter, Look, PassOver, Pause, Say
 from failsim.shells.tracing import Ran, Record
-from msgspec import Struct
-from msgspec.structs import replace
 
 COMPUTING = frozenset(
     """foreach-object where-object select-object sort-object group-object measure-object compare-object out-null

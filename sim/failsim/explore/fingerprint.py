@@ -19,6 +19,7 @@ from operator import attrgetter, ge
 from typing import Any
 
 import msgspec
+
 from failsim.cluster.effects import Await, AwaitBeat, Operation, Sleep, StartProcess, StopProcess
 from failsim.cluster.group import MoveGroup, OnlineGroup
 from failsim.cluster.membership import HearNode, RenewReservation, TakeGroup, WatchWitness

@@ -20,6 +20,8 @@ import heapq
 from collections.abc import Iterator
 from operator import ge
 
+from msgspec import Struct
+
 from failsim.driver.run import Run
 from failsim.explore.accounts import Accounts
 from failsim.explore.deaths import forget_failures, forget_flushes
@@ -30,7 +32,6 @@ from failsim.explore.replay import monitor_of
 from failsim.explore.search import Mark, Open, Search
 from failsim.judge.expectations import without_detail
 from failsim.judge.verdict import Verdict
-from msgspec import Struct
 
 Aspect = tuple[str, ...]
 """One thing that a run comes to."""

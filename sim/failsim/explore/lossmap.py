@@ -15,6 +15,8 @@ from difflib import get_close_matches
 from itertools import combinations, pairwise
 from typing import Any
 
+from msgspec import Struct
+
 from failsim.checkpoint.policy import Policy
 from failsim.explore import openings
 from failsim.explore.accounts import Accounts, as_json, distinct, not_run
@@ -27,7 +29,6 @@ from failsim.history.account import Entry
 from failsim.judge.result import decide
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
-from msgspec import Struct
 
 Bounds = tuple[int, int]
 Fates = tuple[tuple[str, str], ...]

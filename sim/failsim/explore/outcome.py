@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import msgspec
+
 from failsim.checkpoint.policy import Policy
 from failsim.explore.guided import guided
 from failsim.explore.replay import Told, tell, token

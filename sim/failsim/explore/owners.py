@@ -11,6 +11,8 @@ from itertools import dropwhile, takewhile
 from pathlib import PureWindowsPath
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
@@ -27,7 +29,6 @@ from failsim.registry import physical
 from failsim.scenario.document import compose
 from failsim.scenario.model import Scenario, Script
 from failsim.scenario.written import write
-from msgspec.structs import replace
 
 TRIALS = 4
 """The number of other owners that are tried unless all are asked for. Each costs two runs."""

@@ -12,6 +12,7 @@ from functools import cache
 from typing import Any, get_args, get_type_hints
 
 import msgspec
+
 from failsim.history.lines import plain_tree, tree_of
 from failsim.registry import KeyPath, KeyTree
 from failsim.scenario.document import ScenarioError

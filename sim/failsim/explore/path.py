@@ -12,9 +12,10 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from failsim.explore.region import Drawn, Grid, Region
 from failsim.explore.undecided import Instant, Moment, NotExact, instant
-from msgspec.structs import replace
 
 Asleep = frozenset[tuple[int, int]]
 """Operations by their numbers and how often they were answered."""

@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import msgspec
+
 from failsim.explore.outcome import Batch
 
 FORMAT = 1

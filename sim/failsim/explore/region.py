@@ -11,8 +11,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import gcd
 
-from failsim.explore.zone import NEAR, Zone
 from msgspec import Struct
+
+from failsim.explore.zone import NEAR, Zone
 
 
 class Drawn(Struct, frozen=True):

@@ -6,12 +6,13 @@ Holds:    the new order has been run, with every choice pinned. An edit moves on
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from failsim.explore.counterfactual import Case, step_of
 from failsim.history.verdict import Cause, Fate
 from failsim.judge.course import ONLINE
 from failsim.scenario.command import OnGroup, OnNode, OnResource, OnService
 from failsim.scenario.model import After, Do, Step
-from msgspec.structs import replace
 
 AT_MOST = 5
 """An edit is tried above this many earlier steps."""

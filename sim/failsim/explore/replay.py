@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from pathlib import Path, PureWindowsPath
 
 import msgspec
+
 from failsim.checkpoint.policy import Policy
 from failsim.driver.choices import Pinned, Source
 from failsim.driver.world import World

@@ -10,6 +10,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from itertools import islice
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.checkpoint.policy import Policy
 from failsim.driver.choices import Pinned, Source, quiet
 from failsim.explore.executors import processes
@@ -22,8 +25,6 @@ from failsim.explore.search import ALL, USUAL, Leaf, Progress, Reduction, Search
 from failsim.explore.tally import Found, Tally, Witness
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
-from msgspec import Struct
-from msgspec.structs import replace
 
 MANY = 80
 """Where so many ways are known, it is first found out what they all can come to."""

@@ -19,6 +19,8 @@ from contextlib import contextmanager
 from enum import StrEnum
 
 import msgspec
+from msgspec import Struct
+
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.driver.polls import stop_all_polls
@@ -39,7 +41,6 @@ from failsim.judge.verdict import Verdict
 from failsim.registry import KeyTree
 from failsim.scenario.model import Scenario
 from failsim.simulated.ground import SimulatedGround
-from msgspec import Struct
 
 
 class Reduction(StrEnum):

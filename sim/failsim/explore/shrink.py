@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+
 from failsim.driver.run import RunError
 from failsim.explore.advised import Adviser
 from failsim.explore.explicit import Document, explicit, pinned

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+
 from failsim.checkpoint.policy import Policy
 from failsim.explore.accounts import as_json, distinct, not_run
 from failsim.explore.executors import cores, processes

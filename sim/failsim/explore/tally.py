@@ -5,13 +5,14 @@ Holds:    a schedule that is shown is the shortest of those that were counted, a
 
 from __future__ import annotations
 
+from msgspec import Struct, field
+
 from failsim.explore.accounts import Accounts
 from failsim.explore.joined import Aspect, aspects
 from failsim.explore.outcome import Outcome
 from failsim.explore.region import things
 from failsim.explore.search import Leaf
 from failsim.history.events import AnyEvent
-from msgspec import Struct, field
 
 
 class Witness(Struct, frozen=True):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
+
 from failsim.history.verdict import AnomalyKind, Cause, Fate
 from failsim.judge.fate import judge
 from failsim.judge.monitor import Monitor

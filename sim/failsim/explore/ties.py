@@ -15,6 +15,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from msgspec import Struct
+
 from failsim.checkpoint import effects as engine
 from failsim.checkpoint.policy import Policy
 from failsim.cluster import database, state
@@ -32,7 +34,6 @@ from failsim.driver.node_registries import Flush
 from failsim.driver.steps import RunStep
 from failsim.driver.world import World
 from failsim.scenario.model import After, Do
-from msgspec import Struct
 
 DISK = "quorum disk"
 """The queue for the disk, and the lists and images of checkpoints."""

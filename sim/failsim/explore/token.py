@@ -17,6 +17,7 @@ import re
 import zlib
 
 import msgspec
+
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
 from failsim.explore.packed import PackedError, pack_scenario, unpack_scenario

@@ -16,6 +16,7 @@ from enum import StrEnum
 from typing import Literal
 
 import msgspec
+
 from failsim.history.expect import Expect
 from failsim.registry import KeyPath, KeyTree, Value
 

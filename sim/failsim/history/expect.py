@@ -5,6 +5,7 @@ from __future__ import annotations
 from enum import StrEnum
 
 import msgspec
+
 from failsim.history.verdict import AnomalyKind, Cause, Fate
 from failsim.registry import KeyPath, Value
 

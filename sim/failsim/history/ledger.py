@@ -17,6 +17,7 @@ from itertools import chain
 from typing import Any, Self
 
 import msgspec
+
 from failsim.history.account import Entry, Location
 from failsim.history.events import (
     AnyEvent,

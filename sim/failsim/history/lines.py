@@ -11,6 +11,7 @@ from hashlib import sha256
 from typing import Any
 
 import msgspec
+
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.ledger import HistoryError

@@ -10,6 +10,7 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
+
 from failsim.history import events
 from failsim.history.events import FORMAT
 from failsim.history.lines import ONLY_IF_SAID

@@ -21,6 +21,7 @@ from functools import cached_property
 from typing import Any
 
 import msgspec
+
 from failsim.history import events
 from failsim.history.events import Change
 from failsim.history.ledger import Ledger

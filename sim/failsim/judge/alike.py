@@ -14,6 +14,7 @@ from collections.abc import Iterator, Mapping
 from itertools import chain
 
 import msgspec
+
 from failsim.history import events
 from failsim.history.account import Status
 from failsim.history.expect import Invariant

@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 import msgspec
+
 from failsim.history import events
 from failsim.history.events import Change
 from failsim.history.ledger import Cell, cell

@@ -6,6 +6,7 @@ import re
 from typing import NamedTuple
 
 import msgspec
+
 from failsim.quoting import CMD_LINE_LIMIT, TargetShell, quote_cmd, quote_powershell, reaches_program
 
 PLAIN = re.compile(r"\w[\w.-]*", re.ASCII)

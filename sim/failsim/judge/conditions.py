@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from failsim.quoting import TargetShell
 from msgspec import Struct
+
+from failsim.quoting import TargetShell
 
 
 class OtherOwner(Struct, frozen=True):

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 import msgspec
+
 from failsim.history import events
 from failsim.history.ledger import Cell, Image, cell
 from failsim.registry import KeyPath, physical

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from enum import StrEnum
 
+from msgspec import Struct
+
 from failsim.history.account import Location
 from failsim.history.events import Command, ErrorCode
 from failsim.history.expect import ExpectedValue, Invariant
@@ -13,7 +15,6 @@ from failsim.judge.anomalies import Anomaly
 from failsim.judge.judged import Judged
 from failsim.judge.monitor import Monitor
 from failsim.registry import Value, as_typed
-from msgspec import Struct
 
 MASKED = "superseded by a later change, but it would not have been kept otherwise"
 

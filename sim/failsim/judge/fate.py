@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import msgspec
+
 from failsim.history import events
 from failsim.history.ledger import Ledger, cell
 from failsim.history.verdict import Cause, Fate

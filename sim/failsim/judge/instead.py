@@ -12,6 +12,7 @@ Units:    times are in microseconds, as in the history.
 from __future__ import annotations
 
 import msgspec
+
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change, Trigger
 from failsim.history.ledger import Ledger

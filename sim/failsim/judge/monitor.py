@@ -20,6 +20,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Self
 
 import msgspec
+
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import AnyEvent, Trigger

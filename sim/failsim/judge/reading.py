@@ -11,6 +11,7 @@ from bisect import bisect_right
 from collections.abc import Sequence
 
 import msgspec
+
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.judge.course import OFFLINE, ONLINE

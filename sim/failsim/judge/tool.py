@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 
 import msgspec
+
 from failsim.history import events
 from failsim.judge.command_line import LineWriter, Quoted, expanded_in
 from failsim.judge.retyped import edit_command

@@ -10,6 +10,8 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+from msgspec import structs
+
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import AnyEvent
@@ -28,7 +30,6 @@ from failsim.judge.telling import MANY
 from failsim.judge.tool import Tool
 from failsim.judge.why import why
 from failsim.registry import KeyPath, KeyTree, as_typed
-from msgspec import structs
 
 Adviser = Callable[["Verdict", int], Advice]
 """Who can have the run again: says of a write what is to be done instead, having tried it."""

@@ -35,6 +35,7 @@ from typing import Self
 from weakref import WeakSet
 
 import msgspec
+
 from failsim.registry import EMPTY, Filter, KeyPath, KeyTree, NameMap, Value, Win32, Win32Error
 
 with contextlib.suppress(ImportError):  # Windows has none, and must be able to import this module

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 import msgspec
+
 from failsim.registry.hive import SIGNATURE, HiveError
 from failsim.registry.hive_read import HiveHeader, read_header, read_hive
 from failsim.registry.hive_write import write_hive

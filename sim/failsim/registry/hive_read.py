@@ -21,6 +21,7 @@ from collections import Counter
 from typing import NoReturn
 
 import msgspec
+
 from failsim.registry import hive
 from failsim.registry.hive import (
     BIN,

@@ -28,6 +28,7 @@ from collections.abc import Iterable, Iterator
 from typing import NoReturn, assert_never
 
 import msgspec
+
 from failsim import text as texts
 from failsim.registry.names import KeyPath
 from failsim.registry.tree import EMPTY, Change, ChangeKind, KeyTree

@@ -20,6 +20,7 @@ from __future__ import annotations
 from enum import IntFlag
 
 import msgspec
+
 from failsim.registry.names import KeyPath
 from failsim.registry.tree import EMPTY, KeyTree
 from failsim.registry.values import Value

@@ -22,6 +22,7 @@ from typing import Generic, TypeVar
 from zlib import crc32
 
 import msgspec
+
 from failsim.registry.names import KeyPath, upcase
 from failsim.registry.values import Value
 

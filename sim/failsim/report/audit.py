@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from rich.console import Console
+
 from failsim.clusters.audit import FAILING, Audit, Coverage, Finding, Kind
 from failsim.registry import Value, as_typed
 from failsim.report.summary import counted as counted  # noqa: PLC0414 - the audit page imports it from here
 from failsim.report.summary import last_line
 from failsim.report.terminal import command, say, signs
-from rich.console import Console
 
 MEANS = {
     Kind.EDITED: "changed on a passive node; reverted when the resource comes online there",

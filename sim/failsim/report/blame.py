@@ -5,14 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from rich.console import Console
+from rich.text import Text
+
 from failsim.judge.advice import GONE
 from failsim.judge.expectations import MASKED
 from failsim.judge.telling import DEFAULT_TIMING
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.report.summary import counted
 from failsim.report.terminal import STYLES, command, printable, say, signs
-from rich.console import Console
-from rich.text import Text
 
 
 def show_blame(verdict: Verdict, found: Mapping[str, dict[str, Any] | None], out: Console) -> None:

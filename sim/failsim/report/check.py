@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from rich.console import Console
+
 from failsim.history.account import Location
 from failsim.history.expect import Expect
 from failsim.judge.telling import DEFAULT_TIMING, choice, seconds
@@ -12,7 +14,6 @@ from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.report.explored import conclude, fate_style, is_expected_loss, show_left
 from failsim.report.summary import Tokens, counted
 from failsim.report.terminal import command, say, signs
-from rich.console import Console
 
 Document = dict[str, Any]
 Told = Callable[[str], Verdict]

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
+from rich.console import Console
+
 from failsim.history import events
 from failsim.history.verdict import Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.report.moment import Moment
 from failsim.report.scenario_result import outcome
 from failsim.report.terminal import STYLES, say
-from rich.console import Console
 
 Run = Callable[[str], Verdict]
 

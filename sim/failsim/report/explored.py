@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Any
 
+from rich.console import Console
+
 from failsim.history.expect import Expect
 from failsim.history.verdict import Fate
 from failsim.report.summary import counted, last_line
 from failsim.report.terminal import STYLES, say
-from rich.console import Console
 
 Document = Mapping[str, Any]
 

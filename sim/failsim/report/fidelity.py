@@ -19,8 +19,9 @@ from typing import Any
 
 import msgspec
 import yaml
-from failsim.report.terminal import say, signs
 from rich.console import Console
+
+from failsim.report.terminal import say, signs
 
 FACTS = "The numbered facts are listed in failsim's documentation, in `sim/docs/reference/facts.md`."
 

@@ -9,10 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 
+from rich.console import Console
+
 from failsim.registry import Change, ChangeKind, Value, type_name
 from failsim.registry.files import RegistryFile, differences, other_classes, with_end
 from failsim.report.terminal import printable, say
-from rich.console import Console
 
 Line = tuple[str, str, int]
 """Its text, its style, how far it is indented."""

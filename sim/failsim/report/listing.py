@@ -7,6 +7,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 from typing import NamedTuple
 
+from rich.console import Console
+from rich.text import Text
+
 from failsim.history.account import MISSING_INPUT, Entry, Location
 from failsim.judge.expectations import Subject
 from failsim.judge.telling import MANY
@@ -16,8 +19,6 @@ from failsim.report.changes import described
 from failsim.report.findings import placed
 from failsim.report.reasons import Reason, reason, rejection
 from failsim.report.terminal import STYLES, printable, say
-from rich.console import Console
-from rich.text import Text
 
 
 class Row(NamedTuple):

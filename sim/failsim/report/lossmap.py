@@ -8,14 +8,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from rich.console import Console
+from rich.text import Text
+
 from failsim.history.expect import Expect
 from failsim.history.verdict import Fate
 from failsim.judge.telling import seconds
 from failsim.report.explored import is_expected_loss, show_left
 from failsim.report.regions import ANYWHERE, words
 from failsim.report.terminal import STYLES, say, signs
-from rich.console import Console
-from rich.text import Text
 
 Document = dict[str, Any]
 Cells = Sequence[Sequence[set[tuple[tuple[str, str], ...]]]]

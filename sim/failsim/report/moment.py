@@ -10,6 +10,7 @@ from functools import cached_property
 from typing import Any
 
 import msgspec
+
 from failsim.history.ledger import Image, Place, cell
 from failsim.judge.reading import Reading, Span
 from failsim.judge.telling import clock

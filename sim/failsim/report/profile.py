@@ -7,12 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from rich.console import Console
+from rich.table import Table
+
 from failsim.cluster.generation import NEVER
 from failsim.cluster.profile import GENERATIONS, Generation, Number, Profile, release_of
 from failsim.report.terminal import say, signs
 from failsim.scenario.times import format_time
-from rich.console import Console
-from rich.table import Table
 
 
 def show(profile: Profile, release: str | None, out: Console) -> None:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from rich.console import Console
+
 from failsim.history import events
 from failsim.judge.telling import clock, enumerated
 from failsim.judge.verdict import Verdict
 from failsim.report.terminal import say
-from rich.console import Console
 
 
 def ask(verdict: Verdict, out: Console) -> None:

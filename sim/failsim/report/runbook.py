@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from rich.console import Console
+
 from failsim.history import events
 from failsim.history.account import Entry
 from failsim.judge.advice import Advice
@@ -21,7 +23,6 @@ from failsim.report.result import check_summary, procedure_summary
 from failsim.report.summary import Tokens, counted, last_line
 from failsim.report.talk import Talk, show_talk
 from failsim.report.terminal import say
-from rich.console import Console
 
 ADVISED = 3
 """Without one fix for the whole procedure, commands are suggested for at most this many changes."""

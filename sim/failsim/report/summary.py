@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from failsim.report.terminal import command, printable, say
 from rich.console import Console
 from rich.text import Text
+
+from failsim.report.terminal import command, printable, say
 
 WORDS = {True: "PASS", False: "FAIL", None: "INCONCLUSIVE"}
 STYLES = {True: "bold green", False: "bold red", None: "bold yellow"}

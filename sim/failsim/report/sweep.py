@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from rich.console import Console
+
 from failsim.history.expect import Expect
 from failsim.report.explored import conclude, fate_style, is_expected_loss, show_left
 from failsim.report.summary import Tokens, counted
 from failsim.report.terminal import say, signs
-from rich.console import Console
 
 Document = dict[str, Any]
 

@@ -6,9 +6,10 @@ from collections.abc import Iterable, Iterator, Mapping
 from types import MappingProxyType
 from typing import Any
 
+from rich.console import Console
+
 from failsim.history.account import Entry
 from failsim.report.terminal import say
-from rich.console import Console
 
 Talk = Mapping[int, str]
 """What was taken for talk, by the line in which its paragraph begins."""

@@ -11,6 +11,10 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import IO
 
+from rich.console import Console
+from rich.table import Table
+from rich.text import Text
+
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change
 from failsim.history.verdict import Fate
@@ -20,9 +24,6 @@ from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.why import of_misfit
 from failsim.registry import KeyPath
 from failsim.report import account
-from rich.console import Console
-from rich.table import Table
-from rich.text import Text
 
 STYLES = {
     Fate.KEPT: "green",

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import msgspec
+
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.judge.verdict import Verdict, WriteVerdict

@@ -9,10 +9,11 @@ from collections.abc import Iterable
 from enum import Enum
 from typing import Any
 
-from failsim.scenario.cmdlets import Cmdlet
-from failsim.scenario.words import Code, CommandError, hint, show
 from msgspec import Struct
 from msgspec.structs import replace
+
+from failsim.scenario.cmdlets import Cmdlet
+from failsim.scenario.words import Code, CommandError, hint, show
 
 COMMON = {
     "erroraction": "ErrorAction", "ea": "ErrorAction", "warningaction": "WarningAction", "wa": "WarningAction",

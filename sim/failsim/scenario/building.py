@@ -7,6 +7,8 @@ from functools import lru_cache
 from pathlib import PureWindowsPath
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.cluster.profile import Profile, Span, Window
 from failsim.history.expect import PROCEDURE
 from failsim.scenario.document import compose
@@ -14,7 +16,6 @@ from failsim.scenario.loading.source import Source
 from failsim.scenario.model import After, Fault, FaultKind, Scenario, Step
 from failsim.scenario.times import format_time
 from failsim.scenario.written import write
-from msgspec.structs import replace
 
 Written = tuple[Step, dict[str, Any]]
 """A step, and its keys in YAML."""

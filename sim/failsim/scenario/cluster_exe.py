@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from enum import Enum
 
 import msgspec
+
 from failsim.cluster.database import COMMON, GROUP_COMMON, LIMITS, PRIVATE
 from failsim.cluster.generation import SECOND
 from failsim.cluster.plan import ResourceType

@@ -13,6 +13,7 @@ from __future__ import annotations
 from enum import StrEnum
 
 import msgspec
+
 from failsim.cluster.setup import AnyChange
 from failsim.registry import KeyPath, KeyTree, Value
 from failsim.registry.reg_text import RegFile

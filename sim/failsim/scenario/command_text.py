@@ -10,6 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from failsim.scenario import cluster_exe, net_exe, powershell, reg_exe, regedit_exe, sc_exe
 from failsim.scenario.cmdlets import FOLLOWED, PLAIN_ALIASES
 from failsim.scenario.command import Command, Request, Shell
@@ -30,7 +32,6 @@ from failsim.scenario.words import (
     split,
     target,
 )
-from msgspec.structs import replace
 
 __all__ = [
     "HERE",

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import yaml
+
 from failsim.protection import protect
 from failsim.scenario.misplaced import SCENARIO_SUFFIXES
 from failsim.scenario.yaml_mistakes import mistake

@@ -12,6 +12,8 @@ import os
 from hashlib import sha256
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from failsim.scenario.document import Item, ScenarioError, compose, read_bytes
 from failsim.scenario.loading.cluster import cluster
 from failsim.scenario.loading.expectations import expect, labelled
@@ -22,7 +24,6 @@ from failsim.scenario.misplaced import is_misplaced, next_step
 from failsim.scenario.model import Scenario
 from failsim.scenario.schema import check
 from failsim.text import WESTERN, is_code_page
-from msgspec.structs import replace
 
 NO_FILE = "<scenario>"
 """How a text without a file is called where a mistake in it is reported."""

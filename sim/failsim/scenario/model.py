@@ -9,6 +9,7 @@ from enum import StrEnum
 from functools import cached_property
 
 import msgspec
+
 from failsim.cluster import database
 from failsim.cluster.network import Loss
 from failsim.cluster.plan import ClusterPlan, under

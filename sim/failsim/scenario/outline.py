@@ -11,9 +11,10 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Sequence
 
+from msgspec import Struct
+
 from failsim.scenario.not_here import PROMPT
 from failsim.scenario.prose.lines import FENCE, MARK, UNDERLINED, level
-from msgspec import Struct
 
 NUMBER = re.compile(
     r"(\s*(?:>\s*)*(?:#{1,6}\s+)?(?:\*\*|__)?(?:\|\s*)?(?:[-*]\s+)?(?:step\s+)?)"

@@ -15,6 +15,9 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.cluster.database import PRIVATE
 from failsim.cluster.generation import SECOND
 from failsim.cluster.setup import (
@@ -87,8 +90,6 @@ from failsim.scenario.words import (
     show,
     target,
 )
-from msgspec import Struct
-from msgspec.structs import replace
 
 _NEEDS_SCRIPT = "is supported only in a script; use a 'script:' step or a .ps1 file"
 _CRYPTO = "only registry checkpoints (-RegistryCheckpoint) are simulated"

@@ -9,12 +9,13 @@ import re
 from collections import Counter, defaultdict, deque
 from pathlib import PureWindowsPath
 
+from msgspec import Struct
+
 from failsim.batch_text import BATCH_SUFFIXES, batch_bytes, check_endings, read_batch
 from failsim.scenario.document import ScenarioError
 from failsim.scenario.formats import binary_problem, text_problem
 from failsim.scenario.mail import MailError, is_encoded_mail, mail_text
 from failsim.text import WESTERN, Text, TextError, bytes_in, read_text
-from msgspec import Struct
 
 _POWERSHELL_END = re.compile(r"(\r\n|\n|\r)")
 """PowerShell ends a line at CR, LF or CR LF (language specification, 2.2.2), so CR CR LF is two line endings."""

@@ -10,11 +10,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from failsim.registry import KeyPath, Value, physical
 from failsim.scenario.command import Nothing, OnNode, Request, ServiceVerb, SetValue, Target
 from failsim.scenario.net_exe import on_service
 from failsim.scenario.words import Code, CommandError, Names, Word, find, hint, named, show
-from msgspec.structs import replace
 
 VERBS = {
     "start": ServiceVerb.START,

@@ -14,6 +14,7 @@ from pathlib import PureWindowsPath
 from typing import TypeVar
 
 import msgspec
+
 from failsim.registry import KeyPath, KeyTree, physical, upcase
 from failsim.registry.reg_text import RegFile
 from failsim.scenario.command import Target

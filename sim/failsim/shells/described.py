@@ -6,10 +6,11 @@ that was imported describes the keys that were collected from each node, and no 
 
 from __future__ import annotations
 
+from msgspec import Struct
+
 from failsim.registry import KeyPath, KeyTree, as_typed
 from failsim.shells import windows
 from failsim.shells.reasons import Reason
-from msgspec import Struct
 
 HIDDEN_DATA = Reason(
     "depends on a registry value that was masked or not collected",

@@ -18,14 +18,15 @@ import re
 from fnmatch import fnmatchcase
 from typing import Any
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.registry import HiveError, KeyPath, KeyTree, read_hive, upcase, write_reg
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.scenario.command_text import HERE
 from failsim.scenario.words import find
 from failsim.shells.windows import ENVIRONMENT
 from failsim.text import WESTERN, TextError, read_text
-from msgspec import Struct
-from msgspec.structs import replace
 
 MOST_TEXT = 4 << 20
 """Characters that a run may write into files."""

@@ -11,6 +11,9 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.registry import EMPTY
 from failsim.scenario.command import ExportKey, Nothing, Request, SaveKey
 from failsim.scenario.command_text import HERE, parse_command, tool_of
@@ -26,8 +29,6 @@ from failsim.shells.machine import Answer, Ask, End, Enter, Look, Note, PassOver
 from failsim.shells.reasons import FILE_NOT_FOUND, MISSING_FILE, NEEDS_EDIT, code_of, remedy_of
 from failsim.shells.starting import start
 from failsim.shells.surroundings import Surroundings, SyntaxProblem
-from msgspec import Struct
-from msgspec.structs import replace
 
 
 class Piece(Struct, frozen=True):

@@ -9,11 +9,12 @@ from __future__ import annotations
 
 from typing import Any, Protocol
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.history.account import Entry, Location
 from failsim.scenario.command import Command
 from failsim.shells.disks import Disks
-from msgspec import Struct
-from msgspec.structs import replace
 
 
 class Thing(Struct, frozen=True):

@@ -9,14 +9,15 @@ Assumed:  the node leaves gracefully and is away for `BOOT`. Only the script's s
 
 from __future__ import annotations
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.cluster.generation import SECOND
 from failsim.history.account import Entry, Location, Status
 from failsim.registry import Win32
 from failsim.scenario.command import NodeVerb, OnNode
 from failsim.scenario.side_effects import only_reads
 from failsim.shells.machine import Answer, Ask, End, Enter, Look, Note, PassOver, Pause
-from msgspec import Struct
-from msgspec.structs import replace
 
 BOOT = 120 * SECOND
 PATIENCE = 60 * SECOND

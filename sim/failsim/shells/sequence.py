@@ -7,6 +7,9 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Any
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.history.account import Entry, Location, Status
 from failsim.registry import EMPTY
 from failsim.scenario.command import (
@@ -42,8 +45,6 @@ from failsim.shells.machine import Answer, Ask, End, Enter, Look, Machine, Note,
 from failsim.shells.reasons import CORRECT_NAME, Reason
 from failsim.shells.starting import start
 from failsim.shells.surroundings import Surroundings
-from msgspec import Struct
-from msgspec.structs import replace
 
 
 class Part(Struct, frozen=True):

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from pathlib import PureWindowsPath
 
+from msgspec import Struct
+
 from failsim.cluster.plan import ClusterPlan
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, physical, read_hive
 from failsim.registry.placeholders import NOT_COLLECTED, PLACEHOLDER, is_placeholder
@@ -18,7 +20,6 @@ from failsim.shells.inputs import Inputs
 from failsim.shells.reasons import CORRECT_NAME, FILE_NOT_FOUND, SUPPLY_FILE, Reason, prefixed
 from failsim.shells.windows import FOLDER, has_file
 from failsim.text import WESTERN
-from msgspec import Struct
 
 CONFIRMS = re.compile(r"\b(?:y(?:es)?\s*(?:/|or|,)\s*n(?:o)?|continue|proceed|sure|press)\b", re.IGNORECASE)
 """Questions that whoever runs a script answers with yes; what else it asks for, nobody knows here."""

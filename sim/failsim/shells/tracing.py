@@ -10,8 +10,9 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 
-from failsim.shells.machine import Answer, Ask, Machine
 from msgspec import Struct
+
+from failsim.shells.machine import Answer, Ask, Machine
 
 
 class Ran(Struct, frozen=True):

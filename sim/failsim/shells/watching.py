@@ -10,6 +10,8 @@ from __future__ import annotations
 import re
 from importlib import import_module
 
+from msgspec.structs import replace
+
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import CHANGED_NOTHING
 from failsim.scenario.command import RegistryRequest, SetValue
@@ -20,7 +22,6 @@ from failsim.shells.reasons import needs_edit
 from failsim.shells.rewriting import Rewritten
 from failsim.shells.starting import SHELLS, start
 from failsim.shells.surroundings import Surroundings
-from msgspec.structs import replace
 
 _OF_STATES = re.compile(
     r"(?:\w+-(?:Cluster\w*|Service|Computer)|function|filter|net1?|sc|cluster|shutdown)\b", re.IGNORECASE

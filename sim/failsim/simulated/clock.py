@@ -13,6 +13,7 @@ from collections.abc import Generator
 from typing import Any
 
 import simpy
+
 from failsim.driver.flights import Flight, Flights, Running
 from failsim.driver.run import RunError
 from failsim.scenario.times import format_time

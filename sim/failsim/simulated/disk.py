@@ -16,6 +16,7 @@ from collections.abc import Callable
 from typing import Any
 
 import msgspec
+
 from failsim.checkpoint.effects import Checkpoint, Image, Op
 from failsim.checkpoint.files import (
     UNREADABLE,

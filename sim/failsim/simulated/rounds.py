@@ -12,6 +12,7 @@ from collections import deque
 from collections.abc import Callable
 
 import simpy
+
 from failsim.driver.flights import Flight
 
 

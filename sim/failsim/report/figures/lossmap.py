@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from typing import Any
 
 import msgspec
-from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
 from matplotlib.axes import Axes
 from matplotlib.patches import Patch, Polygon, Rectangle
+
+from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
 
 
 class Region(msgspec.Struct, frozen=True):

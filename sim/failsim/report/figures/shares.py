@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
 from matplotlib.axes import Axes
+
+from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
 
 
 def outcome_shares(writes: Mapping[str, Any], ax: Axes | None = None, *, unit: str = "run", title: str = "") -> Axes:

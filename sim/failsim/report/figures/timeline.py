@@ -9,6 +9,13 @@ from math import log1p
 from typing import Any
 
 import numpy as np
+from matplotlib.artist import Artist
+from matplotlib.axes import Axes
+from matplotlib.lines import Line2D
+from matplotlib.patches import Patch, Rectangle
+from matplotlib.ticker import FixedFormatter, FixedLocator, NullLocator
+from matplotlib.transforms import ScaledTranslation
+
 from failsim.history.verdict import Fate
 from failsim.judge.telling import clock
 from failsim.judge.verdict import Verdict, WriteVerdict
@@ -16,12 +23,6 @@ from failsim.report.colours import COLOURS, FAINT, PALE, SKY, VERMILLION
 from failsim.report.figures.canvas import as_png, as_svg, drawn, into, saved, shown, style, wrapped
 from failsim.report.timeline import Arrow, Mark, Stand, Timeline
 from failsim.report.timeline import timeline as data_of
-from matplotlib.artist import Artist
-from matplotlib.axes import Axes
-from matplotlib.lines import Line2D
-from matplotlib.patches import Patch, Rectangle
-from matplotlib.ticker import FixedFormatter, FixedLocator, NullLocator
-from matplotlib.transforms import ScaledTranslation
 
 SHAPES = {
     Fate.KEPT: "o",

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import re
 
+from msgspec.structs import replace
+
 from failsim.history.expect import Expect, ExpectedResource, ExpectedValue, ExpectedWrite, Invariant
 from failsim.history.verdict import AnomalyKind, Cause, Fate
 from failsim.registry import KeyPath, physical
@@ -15,7 +17,6 @@ from failsim.scenario.loading.source import Source, invalid_key, one_or_more, pa
 from failsim.scenario.loading.steps import Steps
 from failsim.scenario.model import App, Do, Step
 from failsim.scenario.words import find
-from msgspec.structs import replace
 
 STATES = ("Online", "Offline", "Failed", "OnlinePending", "OfflinePending")
 

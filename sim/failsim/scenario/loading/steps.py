@@ -9,6 +9,8 @@ import re
 from pathlib import PureWindowsPath
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Window
 from failsim.cluster.setup import CreateGroup, CreateResource
@@ -34,7 +36,6 @@ from failsim.scenario.supplied import KEYS, InputError, check_fit, supplied, wit
 from failsim.scenario.words import Code, MoreError
 from failsim.shells.starting import SHELLS, start
 from failsim.shells.surroundings import Surroundings, SyntaxProblem, names_of
-from msgspec.structs import replace
 
 _CONFIRM = re.compile(r"-Confirm(?::\s*\$false)?(?!\S)", re.IGNORECASE)
 

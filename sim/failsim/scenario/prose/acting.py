@@ -8,13 +8,14 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.quoting import quote_powershell
 from failsim.scenario.prose.lexicon import words_of
 from failsim.scenario.prose.naming import Thing, Token, tokens
 from failsim.scenario.prose.verbs import verbs_of
 from failsim.scenario.words import Names
-from msgspec import Struct
-from msgspec.structs import replace
 
 
 class Act(Struct, frozen=True):

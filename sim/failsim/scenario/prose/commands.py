@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 
+from msgspec import Struct
+
 from failsim.scenario.prose.naming import Thing
 from failsim.scenario.prose.talk import Commands
-from msgspec import Struct
 
 
 class Left(Struct, frozen=True):

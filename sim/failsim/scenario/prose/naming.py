@@ -6,10 +6,11 @@ import re
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
 
+from msgspec import Struct
+
 from failsim.scenario.prose.lexicon import words_of
 from failsim.scenario.prose.verbs import VERBS
 from failsim.scenario.words import Names
-from msgspec import Struct
 
 
 class Thing(Struct, frozen=True):

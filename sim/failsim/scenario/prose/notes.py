@@ -7,6 +7,8 @@ from collections import Counter
 from itertools import dropwhile, islice, takewhile
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from failsim.history.events import NO_COMMAND
 from failsim.registry import KeyTree
 from failsim.scenario.prose.acting import done
@@ -28,7 +30,6 @@ from failsim.scenario.prose.page import Page
 from failsim.scenario.prose.places import ANY, OUTSIDE, OWNER, by_role, nodes_of, only_says_where
 from failsim.scenario.prose.windows import Editor
 from failsim.scenario.words import Names
-from msgspec.structs import replace
 
 _SHOWS = re.compile(r"(?<=\S)\s+(?:->|=>|<--|\u2192)\s[^\"']*\Z")
 """What a plan expects behind a command: `reg query ... -> 104`."""

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+from msgspec.structs import replace
+
 from failsim.scenario.prose.acting import plain
 from failsim.scenario.prose.commands import (
     Instruction,
@@ -11,7 +13,6 @@ from failsim.scenario.prose.commands import (
 from failsim.scenario.prose.naming import tokens
 from failsim.scenario.prose.notes import Notes
 from failsim.scenario.prose.places import ANY, OTHER, nodes_of, only_says_where
-from msgspec.structs import replace
 
 _DITTO = re.compile(
     r"\W*(?:(?:and|then)\s+)?(?:(?:the\s+)?same(?:\s+(?:as\s+above|here|again|things?|steps?|commands?|there|change))*|as\s+above|ditto|idem"

@@ -17,6 +17,8 @@ from functools import lru_cache
 from itertools import groupby
 from types import MappingProxyType
 
+from msgspec.structs import replace
+
 from failsim.registry import EMPTY, KeyTree
 from failsim.scenario.not_here import PROMPT
 from failsim.scenario.prose.attached import attached
@@ -44,7 +46,6 @@ from failsim.scenario.prose.talk import Commands
 from failsim.scenario.prose.terminal import echoes
 from failsim.scenario.typed import REMARK
 from failsim.scenario.words import Names, find
-from msgspec.structs import replace
 
 _POWERSHELL, _CMD = ("powershell", "ps1", "posh", "ps", "pwsh"), ("cmd", "bat", "batch", "dos", "dosbatch")
 _DATA = ("json", "xml", "yaml", "ini", "output")

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from itertools import pairwise
 
+from msgspec.structs import replace
+
 from failsim.scenario.prose.acting import acted, done, repeated
 from failsim.scenario.prose.clauses import clauses, whole
 from failsim.scenario.prose.commands import (
@@ -22,7 +24,6 @@ from failsim.scenario.prose.page import CODE, spoken
 from failsim.scenario.prose.places import nodes_of
 from failsim.scenario.prose.placing import Placing
 from failsim.scenario.prose.steps import NEVER, Steps
-from msgspec.structs import replace
 
 _IF = [
     re.compile(pattern, re.IGNORECASE | re.DOTALL)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+from msgspec.structs import replace
+
 from failsim.history.events import NO_COMMAND
 from failsim.scenario.prose.acting import acted, checkpointed, done, waited
 from failsim.scenario.prose.attached import FILE
@@ -22,7 +24,6 @@ from failsim.scenario.prose.placing import Placing
 from failsim.scenario.prose.verbs import instructed
 from failsim.scenario.prose.windows import LEAVES, imported, named_key, without_key
 from failsim.scenario.words import find
-from msgspec.structs import replace
 
 _BELOW = re.compile(r"(?<![\\\w])((?:SOFTWARE|SYSTEM)\\)", re.IGNORECASE)
 NEVER = re.compile(r"\b(?:do not|don't|never|instead of|rather than|was|used to|has been|no longer)\b", re.IGNORECASE)

@@ -18,11 +18,12 @@ from importlib.resources import files
 from itertools import pairwise
 
 import msgspec
+from msgspec import Struct
+
 from failsim.scenario.prose.doing import does
 from failsim.scenario.prose.lexicon import words_of
 from failsim.scenario.prose.naming import parts_of
 from failsim.scenario.words import Names
-from msgspec import Struct
 
 NODE, ROLE, RESOURCE, PART = "<node>", "<role>", "<resource>", "<part>"
 VALUE, SETTING, CLOCK, NUMBER, DONE = "<value>", "<setting>", "<clock>", "<number>", "<done>"

@@ -6,8 +6,9 @@ import re
 from collections.abc import Iterable, Iterator
 from enum import Enum, auto
 
-from failsim.scenario.prose.lexicon import CHANGES, DOUBLED, IRREGULAR, RUNS, words_of
 from msgspec import Struct
+
+from failsim.scenario.prose.lexicon import CHANGES, DOUBLED, IRREGULAR, RUNS, words_of
 
 
 class Does(Enum):

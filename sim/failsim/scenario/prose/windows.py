@@ -10,12 +10,13 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
+from msgspec import Struct
+
 from failsim.registry import EMPTY, KeyTree
 from failsim.scenario.prose.acting import quoted
 from failsim.scenario.prose.attached import FILE
 from failsim.scenario.prose.lexicon import words_of
 from failsim.scenario.prose.verbs import VERBS
-from msgspec import Struct
 
 _ROOT = re.compile(r"(?P<quote>[`\"']?)\b(?:HKEY_LOCAL_MACHINE|HKLM):?\\(?P<behind>.+)", re.IGNORECASE | re.DOTALL)
 _ENDS = re.compile(

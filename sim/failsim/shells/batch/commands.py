@@ -8,6 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
+from msgspec.structs import replace
+
 from failsim.history.account import Entry, Status
 from failsim.shells import tracing
 from failsim.shells.batch import arithmetic, doubt, expanding, loops, marks, variables
@@ -30,7 +32,6 @@ from failsim.shells.disks import Written
 from failsim.shells.machine import Ask, Note
 from failsim.shells.reasons import Reason, may_not_exist, prefixed, stopped
 from failsim.shells.surroundings import CONFIRMS
-from msgspec.structs import replace
 
 Inner = Callable[[Shell, str, int], "Ask | None"]
 

@@ -12,8 +12,9 @@ from __future__ import annotations
 
 import re
 
-from failsim.patterns import Pattern
 from msgspec import Struct
+
+from failsim.patterns import Pattern
 
 
 class Doubtful(Struct, frozen=True):

@@ -13,6 +13,8 @@ from collections.abc import Callable
 from importlib import import_module
 from pathlib import PureWindowsPath
 
+from msgspec.structs import replace
+
 from failsim.cluster.generation import SECOND
 from failsim.scenario.command import (
     CANCELLED,
@@ -49,7 +51,6 @@ from failsim.shells.machine import Ask, Look, Pause
 from failsim.shells.reasons import CORRECT_NAME, Reason, needs_edit, rejected
 from failsim.shells.restarts import BOOT
 from failsim.shells.windows import BITS_32, has_users_key
-from msgspec.structs import replace
 
 
 def run_program(shell: Shell, text: str, line: int) -> Ask | None:

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import re
 
+from msgspec.structs import replace
+
 from failsim.history.account import DECLARED, Entry, Location, Status
 from failsim.registry.placeholders import PLACEHOLDER
 from failsim.scenario.command import CANCELLED, UNANSWERED, CompareKeys, QueryKey
@@ -38,7 +40,6 @@ from failsim.shells.batch.state import (
 )
 from failsim.shells.machine import NOT_THERE, Answer, Ask, End, Enter, Look, Note, PassOver, Say, nested
 from failsim.shells.reasons import SUPPLY_FILE, Reason, prefixed
-from msgspec.structs import replace
 
 MOST_STEPS = 100_000
 """So many steps may a script take without asking for anything."""

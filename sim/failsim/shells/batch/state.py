@@ -10,6 +10,9 @@ import re
 from pathlib import PureWindowsPath
 from typing import Any, Protocol, Self
 
+from msgspec import Struct
+from msgspec.structs import replace
+
 from failsim.batch_text import console_text
 from failsim.history.account import Entry, Location, Status
 from failsim.scenario.command import Command, CompareKeys, QueryKey
@@ -23,8 +26,6 @@ from failsim.shells.machine import Answer, Ask, End, Enter, Machine, Note, PassO
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason, stopped
 from failsim.shells.surroundings import Surroundings
 from failsim.text import TextError
-from msgspec import Struct
-from msgspec.structs import replace
 
 DEEPEST = 200
 """So deep may it call itself."""

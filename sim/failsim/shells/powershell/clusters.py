@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.cluster.database import COMMON
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.setup import CreateGroup, CreateResource
@@ -59,7 +61,6 @@ from failsim.shells.powershell.values import (
     text_of,
 )
 from failsim.shells.reasons import Reason, needs_edit, prefixed, rejected
-from msgspec.structs import replace
 
 SPACE = "Microsoft.FailoverClusters.PowerShell"
 

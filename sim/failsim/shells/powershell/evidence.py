@@ -6,9 +6,10 @@ is closed (see `closing`), so a construct that the interpreter drops makes the r
 
 from __future__ import annotations
 
+from msgspec import Struct
+
 from failsim.history.account import Location
 from failsim.shells.powershell.compiling import Compiler
-from msgspec import Struct
 
 Reasons = tuple[tuple[int, str], ...]
 """Sets of points, each with a reason. No point is in two of them."""

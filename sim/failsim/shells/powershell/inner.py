@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.scenario.command import OnNode
 from failsim.shells.batch import marks
 from failsim.shells.batch.running import Batch
@@ -16,7 +18,6 @@ from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.programs import answers, failed
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import Assumed, Unknown, text_of
-from msgspec.structs import replace
 
 
 def start(shell: Shell, stage: Stage, text: str) -> None:

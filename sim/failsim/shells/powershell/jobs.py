@@ -11,12 +11,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.shells.machine import Enter
 from failsim.shells.powershell.binding import arguments, cmdlet
 from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Array, Thing, Unknown, each, text_of
-from msgspec.structs import replace
 
 JOB = "System.Management.Automation.PSRemotingJob"
 

@@ -9,6 +9,8 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.registry import KeyPath, physical
 from failsim.registry.placeholders import NOT_COLLECTED
 from failsim.scenario.command import Command, Listing, QueryKey, Target
@@ -32,7 +34,6 @@ from failsim.shells.powershell.values import (
 from failsim.shells.powershell.wildcards import is_pattern, query
 from failsim.shells.surroundings import OTHER_PROVIDER, Surroundings
 from failsim.shells.windows import FOLDER
-from msgspec.structs import replace
 
 NOT_FOUND = "System.Management.Automation.ItemNotFoundException"
 ABSOLUTE = re.compile(r"[^\\]*:|[\w.]+\\\w+::|\\\\")

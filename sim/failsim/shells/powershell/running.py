@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+from msgspec.structs import replace
+
 from failsim.history.account import Entry, Location, Status
 from failsim.scenario.side_effects import only_reads
 from failsim.shells.machine import Answer, Ask, End, Enter, Note, PassOver
@@ -17,7 +19,6 @@ from failsim.shells.powershell.state import Left, Over, Shell
 from failsim.shells.powershell.steps import STEPS
 from failsim.shells.powershell.values import NOTHING, Trouble, Unclear, Unknown
 from failsim.shells.reasons import needs_edit, prefixed, stopped
-from msgspec.structs import replace
 
 MOST_STEPS = 400_000
 """So many steps may a script take without asking for anything."""

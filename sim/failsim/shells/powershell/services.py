@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from msgspec import Struct
+
 from failsim.scenario.cmdlets import FOLLOWED, SERVICE
 from failsim.scenario.command import NodeVerb, OnNode, OnResource, ResourceVerb
 from failsim.scenario.services import CLUSTER_SERVICE, clustered, doubt_about, matching
@@ -19,7 +21,6 @@ from failsim.shells.powershell.frames import Stage, Then
 from failsim.shells.powershell.state import Shell
 from failsim.shells.powershell.values import NOTHING, Thing, Trouble, Unknown, each, text_of
 from failsim.shells.reasons import needs_edit
-from msgspec import Struct
 
 CMDLETS = (
     *(known for name, known in FOLLOWED.items() if name.endswith("-Service")),
