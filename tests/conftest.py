@@ -10,7 +10,7 @@ import sys
 import pytest
 from hypothesis import HealthCheck, settings
 
-from failsim.explore.executors import cores
+from failsim.explore.runs.executors import cores
 from tests.sizes import EXAMPLES, SIZE, SIZES
 
 # Tests start failsim hundreds of times, and where nothing is compiled for good each start takes twice as long.

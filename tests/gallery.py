@@ -14,10 +14,10 @@ from pathlib import Path
 import msgspec
 
 import failsim
-from failsim.history.verdict import Cause, Fate
+from failsim.history.fates import Cause, Fate
 from failsim.judge.verdict import Verdict
+from failsim.report.failure_text import golden
 from failsim.report.markdown import prose
-from failsim.report.story import golden
 from failsim.report.timeline import timeline
 from tests.library import NAMES, ROOT, RUNBOOKS, rehearsed, scenario
 

@@ -13,11 +13,12 @@ from pathlib import Path
 from typing import Any
 
 from failsim.cluster.profile import GENERATIONS
+from failsim.commands import cluster_exe, harmless_cmdlets, reg_exe, side_effects
+from failsim.commands.cmdlet_specs import FOLLOWED, PLAIN_ALIASES
+from failsim.commands.hints import INSTEAD
 from failsim.history import events
 from failsim.report import fidelity, profile
-from failsim.scenario import cluster_exe, harmless_cmdlets, reg_exe, schema, side_effects
-from failsim.scenario.cmdlets import FOLLOWED, PLAIN_ALIASES
-from failsim.scenario.not_here import INSTEAD
+from failsim.scenario import schema
 from failsim.scenario.times import PATTERN
 
 REFERENCE = Path(__file__).parent / "reference"

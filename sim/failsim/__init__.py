@@ -31,16 +31,16 @@ if TYPE_CHECKING:
         stream,
         sweep,
     )
-    from failsim.clusters.audit import Audit, audit
-    from failsim.clusters.model import ClusterError
     from failsim.explore.lossmap import MapError
+    from failsim.explore.runs.token import TokenError
     from failsim.explore.shrink import Shrunk
-    from failsim.explore.token import TokenError
-    from failsim.history.verdict import AnomalyKind, Cause, Fate
+    from failsim.history.fates import AnomalyKind, Cause, Fate
+    from failsim.inventory.audit import Audit, audit
+    from failsim.inventory.model import ClusterError
     from failsim.judge.verdict import Verdict
     from failsim.results import Check, LossMap, Run, Sweep
-    from failsim.scenario.document import ScenarioError
     from failsim.scenario.model import Scenario
+    from failsim.syntax.yaml_document import ScenarioError
 
 __version__ = "0.1.0"
 
@@ -82,22 +82,22 @@ if find_spec("hypothesis") is None:
     __all__.remove("strategies")
 
 _HOMES = {
-    "AnomalyKind": "failsim.history.verdict",
-    "Audit": "failsim.clusters.audit",
-    "ClusterError": "failsim.clusters.model",
-    "Cause": "failsim.history.verdict",
+    "AnomalyKind": "failsim.history.fates",
+    "Audit": "failsim.inventory.audit",
+    "ClusterError": "failsim.inventory.model",
+    "Cause": "failsim.history.fates",
     "Check": "failsim.results",
-    "Fate": "failsim.history.verdict",
+    "Fate": "failsim.history.fates",
     "LossMap": "failsim.results",
     "MapError": "failsim.explore.lossmap",
     "Run": "failsim.results",
     "Scenario": "failsim.scenario.model",
-    "ScenarioError": "failsim.scenario.document",
+    "ScenarioError": "failsim.syntax.yaml_document",
     "Shrunk": "failsim.explore.shrink",
     "Sweep": "failsim.results",
-    "TokenError": "failsim.explore.token",
+    "TokenError": "failsim.explore.runs.token",
     "Verdict": "failsim.judge.verdict",
-    "audit": "failsim.clusters.audit",
+    "audit": "failsim.inventory.audit",
     "blame": "failsim.api",
     "check": "failsim.api",
     "images": "failsim.api",

@@ -18,33 +18,34 @@ from msgspec.structs import asdict, replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
-from failsim.clusters.importing import Imported, imported
-from failsim.clusters.model import ClusterError
-from failsim.clusters.reader import read_cluster
-from failsim.driver.choices import Pinned
+from failsim.commands.arguments import find
+from failsim.driver.core.choices import Pinned
 from failsim.explore import lossmap
-from failsim.explore.advised import Adviser
 from failsim.explore.blame import SCHEDULES, Cure, blame_all
 from failsim.explore.check import check as run_check
+from failsim.explore.checker.search import AT_MOST
 from failsim.explore.owners import other_owners
-from failsim.explore.replay import again, scenario_of, tell
-from failsim.explore.replay import token as pack_token
-from failsim.explore.search import AT_MOST
+from failsim.explore.repair.adviser import Adviser
+from failsim.explore.runs.rerun import again, scenario_of, tell
+from failsim.explore.runs.rerun import token as pack_token
+from failsim.explore.runs.token import unpack
 from failsim.explore.shrink import Shrunk
 from failsim.explore.shrink import shrink as run_shrink
+from failsim.explore.shrinker.target import ShrinkError
 from failsim.explore.sweep import sweep as run_sweep
-from failsim.explore.target import ShrinkError
-from failsim.explore.token import unpack
 from failsim.history.events import AnyEvent
+from failsim.inventory.model import ClusterError
+from failsim.inventory.reader import read_cluster
+from failsim.inventory.to_scenario import Imported, imported
 from failsim.judge.conditions import OwnerCondition
 from failsim.results import Check, LossMap, Run, Sweep
-from failsim.scenario import loader, written
-from failsim.scenario.document import ScenarioError, nearest, quoted, read_bytes
+from failsim.scenario import loader
 from failsim.scenario.model import Scenario
-from failsim.scenario.supplied import InputError, supplied
 from failsim.scenario.times import microseconds
-from failsim.scenario.words import find
+from failsim.shells.input_validation import InputError, supplied
 from failsim.simulated.run import begun, images_at_end
+from failsim.syntax import yaml_writer
+from failsim.syntax.yaml_document import ScenarioError, nearest, quoted, read_bytes
 
 ScenarioOrPath = Scenario | str | PathLike[str]
 
@@ -78,7 +79,7 @@ def write_imported(found: Imported, path: Path) -> None:
         file = path.parent / name
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_bytes(data)
-    path.write_bytes(written.write(found.document).encode("utf-8", "surrogatepass"))
+    path.write_bytes(yaml_writer.write(found.document).encode("utf-8", "surrogatepass"))
 
 
 def load(path: str | Path) -> Scenario:
@@ -125,10 +126,10 @@ def runbook(
     Results list `arguments`, `call`, `env` and `harmless` under `assumptions`. Raises `ValueError` for an invalid
     option, and `failsim.ScenarioError` with the location for an invalid script.
     """
-    from failsim.explore.rehearsal import rehearsal  # noqa: PLC0415 - the shells are loaded where they are needed
-    from failsim.scenario.runbook import RUNBOOK_FILE, parse_pace  # noqa: PLC0415 - as above
-    from failsim.scenario.saved import read_saved  # noqa: PLC0415 - as above
-    from failsim.scenario.scripted import procedure  # noqa: PLC0415 - as above
+    from failsim.explore.next_failover import rehearsal  # noqa: PLC0415 - the shells are loaded where they are needed
+    from failsim.procedure.line_by_line import RUNBOOK_FILE, parse_pace  # noqa: PLC0415 - as above
+    from failsim.procedure.load import procedure  # noqa: PLC0415 - as above
+    from failsim.syntax.procedure_file import read_saved  # noqa: PLC0415 - as above
 
     cluster = as_scenario(cluster)
     name = str(file)

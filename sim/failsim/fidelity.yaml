@@ -49,7 +49,7 @@ chapters:
         statement: 'A change under a checkpointed key is saved to the quorum disk if the resource is online.'
         source: ['fact 1', 'KB 174070', 'MS-CMRP 3.1.4.3.1.21']
         strength: SHOULD
-        code: [failsim.checkpoint.engine.save_on_change, failsim.driver.images.SaveOnChange]
+        code: [failsim.checkpoint.engine.save_on_change, failsim.driver.handlers.images.SaveOnChange]
         pins:
           - tests/stories/test_engine.py::test_the_watch_is_rearmed_before_the_key_is_read
           - scenarios/change-while-online.yaml
@@ -76,7 +76,7 @@ chapters:
         statement: 'If a monitored key is deleted and recreated, the cluster silently stops saving changes to it.'
         source: ['fact 150']
         strength: observed
-        code: [failsim.driver.node_registries.end_watches]
+        code: [failsim.driver.handlers.node_registries.end_watches]
         pins:
           - tests/stories/test_measured.py::test_a_key_made_anew_is_captured_no_more_and_the_next_node_gets_the_old_value
           - tests/stories/test_measured.py::test_so_does_one_that_an_imported_file_deletes_and_makes_again
@@ -93,7 +93,7 @@ chapters:
         statement: 'Before Windows Server 2008, deleting a key also ends its monitoring, but its contents are still saved when the resource goes offline.'
         source: ['fact 150', 'fact 1']
         strength: assumed
-        code: [failsim.driver.node_registries.end_watches]
+        code: [failsim.driver.handlers.node_registries.end_watches]
         pins:
           - tests/stories/test_measured.py::test_before_2008_the_save_at_offline_takes_it_along_and_a_crash_does_not
         set: 'engine: saves_on_offline'
@@ -176,7 +176,7 @@ chapters:
         statement: 'A save starts immediately after a change. Its duration is not documented.'
         source: ['fact 13', 'fact 142']
         strength: assumed
-        code: [failsim.driver.world.World, failsim.cluster.profile.TIMERS]
+        code: [failsim.driver.core.world.World, failsim.cluster.profile.TIMERS]
         pins:
           - scenarios/fast-crash.yaml
           - scenarios/not-yet-saved.yaml
@@ -185,7 +185,7 @@ chapters:
         statement: 'A restore takes time. Its duration is not documented.'
         source: ['fact 13']
         strength: assumed
-        code: [failsim.driver.world.World, failsim.cluster.profile.TIMERS]
+        code: [failsim.driver.core.world.World, failsim.cluster.profile.TIMERS]
         pins:
           - scenarios/restart-after-failure.yaml
         set: 'timing: checkpoint_restore'
@@ -264,7 +264,7 @@ chapters:
         statement: 'No checkpoints are saved when the Cluster service is killed or the node crashes.'
         source: ['fact 81', 'fact 143']
         strength: assumed
-        code: [failsim.driver.nodes.stop_service]
+        code: [failsim.driver.handlers.nodes.stop_service]
         pins:
           - scenarios/killed-service.yaml
           - scenarios/fast-crash.yaml
@@ -273,7 +273,7 @@ chapters:
         statement: 'An offline resource''s first checkpoint is taken from the owner node, whether it is added during the simulation or exists at the start.'
         source: ['fact 148', 'fact 31']
         strength: assumed
-        code: [failsim.driver.cluster_commands.ChangeList, failsim.driver.run._form]
+        code: [failsim.driver.execution.cluster_commands.ChangeList, failsim.driver.run._form]
         pins:
           - tests/stories/test_engine.py::test_a_key_of_an_offline_resource_is_not_watched
           - tests/stories/test_offline_at_start.py::test_an_edit_is_undone_by_the_next_online
@@ -300,7 +300,7 @@ chapters:
         statement: 'Adding a checkpoint fails if the key has a leading backslash.'
         source: ['fact 15', 'MSDN clusctl-resource-add-registry-checkpoint']
         strength: documented
-        code: [failsim.driver.cluster_commands._list, failsim.scenario.loader.load]
+        code: [failsim.driver.execution.cluster_commands._list, failsim.scenario.loader.load]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
@@ -308,7 +308,7 @@ chapters:
         statement: 'The error for a leading backslash is ERROR_INVALID_PARAMETER.'
         source: ['fact 15', 'fact 146']
         strength: assumed
-        code: [failsim.driver.cluster_commands._list]
+        code: [failsim.driver.execution.cluster_commands._list]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
         fixed: 'the documentation gives no error code, so failsim chooses one'
@@ -316,7 +316,7 @@ chapters:
         statement: 'Checkpoints can be added and removed while the group''s owner node is an active cluster member.'
         source: ['fact 19', 'MS-CMRP 3.1.4.3.1.21', 'MS-CMRP 3.1.4.3.1.22']
         strength: MUST
-        code: [failsim.driver.cluster_commands._list]
+        code: [failsim.driver.execution.cluster_commands._list]
         pins:
           - tests/stories/test_clauses.py::test_checkpoint_commands_need_the_node_that_owns_the_group
           - scenarios/checkpoint-added.yaml
@@ -324,7 +324,7 @@ chapters:
         statement: 'If the owner node is unreachable, adding or removing a checkpoint fails with ERROR_HOST_NODE_NOT_AVAILABLE.'
         source: ['fact 125']
         strength: assumed
-        code: [failsim.driver.cluster_commands._list]
+        code: [failsim.driver.execution.cluster_commands._list]
         pins:
           - tests/stories/test_clauses.py::test_checkpoint_commands_need_the_node_that_owns_the_group
         fixed: 'the registry to save is unreachable, and no error code is documented'
@@ -332,7 +332,7 @@ chapters:
         statement: 'A key in the cluster database cannot be checkpointed.'
         source: ['fact 23', 'KB 174070']
         strength: assumed
-        code: [failsim.driver.cluster_commands._list, failsim.scenario.loader.load]
+        code: [failsim.driver.execution.cluster_commands._list, failsim.scenario.loader.load]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
@@ -368,7 +368,7 @@ chapters:
         statement: 'A resource''s checkpoints can be listed.'
         source: ['fact 18', 'MS-CMRP 3.1.4.3.1.23']
         strength: MUST
-        code: [failsim.driver.listings.of_resource]
+        code: [failsim.driver.execution.listings.of_resource]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: nested-keys
@@ -390,7 +390,7 @@ chapters:
         statement: 'A Physical Disk resource cannot have registry checkpoints. A scenario cannot declare one, and adding one fails with error 5068.'
         source: ['fact 2', 'fact 22']
         strength: assumed
-        code: [failsim.scenario.loader.load, failsim.driver.cluster_commands.ask]
+        code: [failsim.scenario.loader.load, failsim.driver.execution.cluster_commands.ask]
         pins:
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
           - tests/stories/test_clauses.py::test_a_disk_takes_no_checkpoint
@@ -399,7 +399,7 @@ chapters:
         statement: 'Deleting a resource deletes its checkpoints and their files.'
         source: ['fact 8', 'MSDN checkpointing']
         strength: documented
-        code: [failsim.driver.cluster_changes.carry_out]
+        code: [failsim.driver.handlers.cluster_changes.carry_out]
         pins:
           - tests/stories/test_setup.py::test_deleting_a_resource_deletes_its_checkpoints_and_their_files
       - id: any-type
@@ -480,7 +480,7 @@ chapters:
         statement: 'A value outside checkpointed keys survives a failover if it is the same on every possible owner node.'
         source: ['fact 49', 'KB 290651', 'KB 237541']
         strength: documented
-        code: [failsim.judge.everywhere.is_everywhere]
+        code: [failsim.judge.uniform_values.is_everywhere]
         pins:
           - tests/judge/test_everywhere.py::test_equal_on_every_node_that_can_own_it_is_kept
       - id: restore-raises-no-save
@@ -533,7 +533,7 @@ chapters:
         statement: 'Checkpoint files are stored under MSCS, in a folder named after the resource''s GUID.'
         source: ['fact 26', 'TechNet cc736599']
         strength: documented
-        code: [failsim.checkpoint.store.Slot, failsim.driver.quorum_disk.QuorumStore]
+        code: [failsim.checkpoint.store.Slot, failsim.driver.core.quorum_disk.QuorumStore]
         pins:
           - tests/cli/test_command_line.py::test_images_are_put_into_an_empty_folder
           - tests/crashes/test_store.py::test_an_image_is_a_hive_for_ordinary_tools
@@ -576,7 +576,7 @@ chapters:
         statement: 'After another node claims the quorum disk, the previous owner''s saves are rejected and it stops its Cluster service.'
         source: ['fact 44', 'fact 79']
         strength: assumed
-        code: [failsim.driver.quorum_disk.QuorumStore, failsim.driver.world.World]
+        code: [failsim.driver.core.quorum_disk.QuorumStore, failsim.driver.core.world.World]
         pins:
           - tests/crashes/test_owners.py::test_the_loser_s_cluster_service_stops
           - tests/crashes/test_owners.py::test_an_owner_that_was_overtaken_is_refused_and_told_by_whom
@@ -586,7 +586,7 @@ chapters:
         statement: 'Without the quorum disk, checkpoints cannot be saved or restored.'
         source: ['fact 90', 'KB 258078']
         strength: assumed
-        code: [failsim.driver.quorum_disk.QuorumStore]
+        code: [failsim.driver.core.quorum_disk.QuorumStore]
         pins:
           - scenarios/quorum-disk-gone.yaml
         fixed: 'the documentation implies it'
@@ -639,7 +639,7 @@ chapters:
         statement: 'Taking a resource offline sets the persistent state of only that resource to offline, not that of its dependents.'
         source: ['fact 156', 'fact 157', 'MS-CMRP 3.1.4.1.19']
         strength: documented
-        code: [failsim.driver.cluster_commands._resource]
+        code: [failsim.driver.execution.cluster_commands._resource]
         pins:
           - tests/stories/test_as_documented.py::test_a_dependent_may_bring_back_what_somebody_took_offline
       - id: dependent-brings-its-needs
@@ -669,7 +669,7 @@ chapters:
         statement: 'A resource can depend only on resources in the same group.'
         source: ['fact 71', 'KB 171791']
         strength: documented
-        code: [failsim.scenario.loader.load, failsim.cluster.setup.AddDependency]
+        code: [failsim.scenario.loader.load, failsim.cluster.reconfiguration.AddDependency]
         pins:
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
@@ -708,7 +708,7 @@ chapters:
         statement: 'A poll interval of 0xFFFFFFFF means that the resource uses the interval of its resource type.'
         source: ['fact 63']
         strength: documented
-        code: [failsim.driver.polls.poll]
+        code: [failsim.driver.handlers.polls.poll]
         pins:
           - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
@@ -814,7 +814,7 @@ chapters:
         statement: 'Initiate Failure fails a resource immediately.'
         source: ['fact 68', 'KB 197047']
         strength: documented
-        code: [failsim.driver.cluster_commands._resource]
+        code: [failsim.driver.execution.cluster_commands._resource]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_a_failing_resource_does_not_drive_its_group_to_a_node_that_may_not_host_it
@@ -822,7 +822,7 @@ chapters:
         statement: 'Initiate Failure returns ERROR_RESMON_INVALID_STATE if the resource is not online.'
         source: ['MS-CMRP 3.1.4.1.17', 'fact 125']
         strength: MUST
-        code: [failsim.driver.cluster_commands._resource]
+        code: [failsim.driver.execution.cluster_commands._resource]
         pins:
           - tests/stories/test_clauses.py::test_only_what_is_online_can_be_failed
           - tests/stories/test_clauses.py::test_what_is_on_its_way_refuses_the_way_back
@@ -830,14 +830,14 @@ chapters:
         statement: 'Taking a failed resource offline returns ERROR_RESOURCE_FAILED, and the cluster stops trying to bring it online.'
         source: ['MS-CMRP 3.1.4.1.19']
         strength: MUST
-        code: [failsim.driver.cluster_commands._resource]
+        code: [failsim.driver.execution.cluster_commands._resource]
         pins:
           - tests/stories/test_clauses.py::test_a_failed_resource_that_is_taken_offline_is_left_alone
       - id: stays-failed
         statement: 'A failed resource that is taken offline stays Failed until its whole group goes offline or moves, or until it is brought online.'
         source: ['MS-CMRP 3.1.4.1.19']
         strength: assumed
-        code: [failsim.driver.cluster_commands._resource]
+        code: [failsim.driver.execution.cluster_commands._resource]
         pins:
           - tests/stories/test_clauses.py::test_a_failed_resource_that_is_taken_offline_is_left_alone
         fixed: 'the protocol specifies the Offline state only for a call that succeeds'
@@ -886,14 +886,14 @@ chapters:
         statement: 'A property value outside its documented range is rejected.'
         source: ['fact 65', 'fact 67']
         strength: documented
-        code: [failsim.scenario.cluster_exe.property_value]
+        code: [failsim.commands.cluster_exe.property_value]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: property-defaults
         statement: 'Properties that have not been set show their documented defaults.'
         source: ['fact 63', 'fact 64', 'fact 65', 'fact 66', 'fact 67']
         strength: documented
-        code: [failsim.driver.listings.of_resource, failsim.driver.listings.of_group, failsim.cluster.properties.resource_default, failsim.cluster.properties.group_default]
+        code: [failsim.driver.execution.listings.of_resource, failsim.driver.execution.listings.of_group, failsim.cluster.properties.resource_default, failsim.cluster.properties.group_default]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: service-name
@@ -923,21 +923,21 @@ chapters:
         statement: 'A service started from the Services console uses the node''s local values, and the cluster does not know that it is running.'
         source: ['fact 53', 'fact 140', 'KB 188674', 'KB 238063']
         strength: documented
-        code: [failsim.driver.cluster_commands._service, failsim.scenario.net_exe.parse]
+        code: [failsim.driver.execution.cluster_commands._service, failsim.commands.net_exe.parse]
         pins:
           - scenarios/started-by-hand.yaml
       - id: delete-online
         statement: 'Deleting an online resource fails with ERROR_IO_PENDING.'
         source: ['fact 72', 'KB 258629']
         strength: observed
-        code: [failsim.cluster.setup.DeleteResource]
+        code: [failsim.cluster.reconfiguration.DeleteResource]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: add-dependency-online
         statement: 'A dependency cannot be added to a resource that is online or coming online.'
         source: ['MS-CMRP 3.1.4.1.20', 'MSDN addclusterresourcedependency']
         strength: documented
-        code: [failsim.cluster.setup.AddDependency]
+        code: [failsim.cluster.reconfiguration.AddDependency]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_a_dependency_orders_from_the_moment_it_is_added
@@ -945,14 +945,14 @@ chapters:
         statement: 'A dependency can be removed only while both resources are Offline or Failed.'
         source: ['MS-CMRP 3.1.4.1.21']
         strength: documented
-        code: [failsim.cluster.setup.RemoveDependency]
+        code: [failsim.cluster.reconfiguration.RemoveDependency]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: change-group-same-node
         statement: 'A resource can move to another group only if both groups have the same owner node.'
         source: ['MSDN clusresource-changeresourcegroup']
         strength: documented
-        code: [failsim.cluster.setup.ChangeGroup]
+        code: [failsim.cluster.reconfiguration.ChangeGroup]
         pins:
           - tests/stories/test_setup.py::test_a_resource_follows_the_group_it_was_moved_to_with_its_whole_tree
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
@@ -962,7 +962,7 @@ chapters:
         statement: 'A group is shown as Online, Offline, Partially Online, Failed or pending.'
         source: ['fact 59', 'fact 119', 'TechNet cc783967']
         strength: documented
-        code: [failsim.driver.listings.group_word]
+        code: [failsim.driver.execution.listings.group_word]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: group-moves-whole
@@ -1022,7 +1022,7 @@ chapters:
         statement: 'A move to a node that is not a possible owner is rejected.'
         source: ['MS-CMRP 3.1.4.1.53']
         strength: SHOULD
-        code: [failsim.driver.cluster_commands._move]
+        code: [failsim.driver.execution.cluster_commands._move]
         pins:
           - tests/stories/test_setup.py::test_a_group_goes_to_possible_owners_only
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
@@ -1030,7 +1030,7 @@ chapters:
         statement: 'The error for a move to a node that is not a possible owner is ERROR_HOST_NODE_NOT_RESOURCE_OWNER.'
         source: ['fact 125']
         strength: assumed
-        code: [failsim.driver.cluster_commands._move]
+        code: [failsim.driver.execution.cluster_commands._move]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
         fixed: 'the protocol gives no error code, so failsim chooses one'
@@ -1086,14 +1086,14 @@ chapters:
         statement: 'A group that contains resources cannot be deleted.'
         source: ['MS-CMRP 3.1.4.1.44']
         strength: documented
-        code: [failsim.cluster.setup.DeleteGroup]
+        code: [failsim.cluster.reconfiguration.DeleteGroup]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: create-group-owner
         statement: 'A new group is owned by the node where the command ran.'
         source: ['our default']
         strength: assumed
-        code: [failsim.cluster.setup.CreateGroup]
+        code: [failsim.cluster.reconfiguration.CreateGroup]
         pins:
           - tests/stories/test_setup.py::test_a_group_that_is_made_takes_resources_and_fails_over
         set: 'scenario: on'
@@ -1118,21 +1118,21 @@ chapters:
         statement: 'Suspend-ClusterNode -Drain pauses a node and moves its groups to other nodes.'
         source: ['page learn.microsoft.com/powershell/module/failoverclusters/suspend-clusternode']
         strength: documented
-        code: [failsim.driver.cluster_commands._drain]
+        code: [failsim.driver.execution.cluster_commands._drain]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: drained-groups-return
         statement: 'Resume-ClusterNode -Failback moves the drained groups back, either immediately or according to each group''s failback policy.'
         source: ['fact 160']
         strength: documented
-        code: [failsim.driver.cluster_commands._returning]
+        code: [failsim.driver.execution.cluster_commands._returning]
         pins:
           - tests/stories/test_as_documented.py::test_drained_groups_return_when_they_are_told_to
       - id: drained-groups-stay
         statement: 'Without -Failback, Resume-ClusterNode does not move the drained groups back.'
         source: ['fact 160']
         strength: assumed
-        code: [failsim.driver.cluster_commands._returning]
+        code: [failsim.driver.execution.cluster_commands._returning]
         pins:
           - tests/stories/test_as_documented.py::test_drained_groups_return_when_they_are_told_to
         set: 'scenario: Resume-ClusterNode -Failback'
@@ -1140,7 +1140,7 @@ chapters:
         statement: 'Draining a node requires Windows Server 2012 or later.'
         source: ['fact 162']
         strength: documented
-        code: [failsim.driver.cluster_commands._node]
+        code: [failsim.driver.execution.cluster_commands._node]
         pins:
           - tests/stories/test_as_documented.py::test_server_2008_r2_drains_no_node
       - id: paused-last-resort
@@ -1163,14 +1163,14 @@ chapters:
         statement: 'Nothing can be brought online on a paused node. Bringing a group online there fails with ERROR_SHARING_PAUSED.'
         source: ['MS-CMRP 3.1.4.1.50', 'MS-CMRP 3.1.4.1.70', 'MSDN pauseclusternode']
         strength: MUST
-        code: [failsim.driver.cluster_commands._group, failsim.cluster.resource.BringOnline]
+        code: [failsim.driver.execution.cluster_commands._group, failsim.cluster.resource.BringOnline]
         pins:
           - tests/stories/test_clauses.py::test_nothing_comes_online_on_a_paused_node
       - id: paused-nothing-online-number
         statement: 'Bringing a single resource online on a paused node also fails with ERROR_SHARING_PAUSED.'
         source: ['MS-CMRP 3.1.4.1.70']
         strength: assumed
-        code: [failsim.driver.cluster_commands._resource]
+        code: [failsim.driver.execution.cluster_commands._resource]
         pins:
           - tests/stories/test_clauses.py::test_nothing_comes_online_on_a_paused_node
         fixed: 'the protocol gives no error code, so failsim chooses one'
@@ -1241,7 +1241,7 @@ chapters:
         statement: 'If all heartbeats are delayed by the same amount, only the gap before the first delayed heartbeat is detected.'
         source: ['fact 74']
         strength: assumed
-        code: [failsim.driver.membership_effects.Delay]
+        code: [failsim.driver.handlers.membership.Delay]
         pins:
           - tests/laws/test_membership.py::test_a_delay_is_noticed_by_the_gap_at_its_start
         set: 'scenario: network-loss'
@@ -1340,7 +1340,7 @@ chapters:
         statement: 'Only one node at a time can reserve a disk. A bus reset breaks the reservation, and a graceful shutdown releases it.'
         source: ['fact 77', 'KB 309186']
         strength: documented
-        code: [failsim.driver.membership_effects.PERFORMERS]
+        code: [failsim.driver.handlers.membership.PERFORMERS]
         pins:
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
           - scenarios/disk-ignores-reservations.yaml
@@ -1382,7 +1382,7 @@ chapters:
         statement: 'A frozen node loses the quorum disk, and its Cluster service stops when the node resumes.'
         source: ['fact 79', 'TechNet cc962262']
         strength: documented
-        code: [failsim.driver.nodes.thaw, failsim.cluster.membership.RenewLate]
+        code: [failsim.driver.handlers.nodes.thaw, failsim.cluster.membership.RenewLate]
         pins:
           - scenarios/node-that-wakes.yaml
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
@@ -1469,7 +1469,7 @@ chapters:
         statement: 'When the Cluster service is killed, the processes of the node''s resources also end.'
         source: ['fact 81']
         strength: assumed
-        code: [failsim.driver.nodes.stop_service]
+        code: [failsim.driver.handlers.nodes.stop_service]
         pins:
           - scenarios/killed-service.yaml
         fixed: 'the Resource Monitor''s behavior in this case is based only on general knowledge'
@@ -1477,35 +1477,35 @@ chapters:
         statement: 'An evicted node is removed from every owner list, and its Cluster service does not start again.'
         source: ['MS-CMRP 3.1.4.1.72', 'MSDN clusnode-evict']
         strength: documented
-        code: [failsim.cluster.setup.EvictNode]
+        code: [failsim.cluster.reconfiguration.EvictNode]
         pins:
           - tests/stories/test_setup.py::test_an_evicted_node_does_not_come_back
       - id: evict-down-only
         statement: 'Before Windows Server 2008, a node can be evicted only while it is down.'
         source: ['fact 125', 'SEC 4000-5999']
         strength: documented
-        code: [failsim.cluster.setup.EvictNode]
+        code: [failsim.cluster.reconfiguration.EvictNode]
         pins:
           - tests/laws/test_membership.py::test_an_evicted_node_is_out_of_every_view
       - id: evict-running
         statement: 'In Windows Server 2008 and later, a running node can be evicted. It leaves the cluster gracefully.'
         source: ['fact 165', 'MS-CMRP 3.1.4.2.72']
         strength: SHOULD
-        code: [failsim.driver.cluster_changes.follow_up]
+        code: [failsim.driver.handlers.cluster_changes.follow_up]
         pins:
           - tests/stories/test_as_documented.py::test_a_node_that_runs_is_evicted_and_its_group_moves
       - id: stop-below-quorum
         statement: 'Stop-ClusterNode fails if the remaining nodes would lose quorum.'
         source: ['fact 163']
         strength: documented
-        code: [failsim.driver.cluster_commands._costs_quorum]
+        code: [failsim.driver.execution.cluster_commands._costs_quorum]
         pins:
           - tests/stories/test_as_documented.py::test_a_node_without_which_there_is_no_quorum_is_not_stopped
       - id: stop-below-quorum-before-2016
         statement: 'Stop-ClusterNode also protects quorum before Windows Server 2016, and its error is ERROR_INVALID_STATE. The last running node can be stopped.'
         source: ['fact 163']
         strength: assumed
-        code: [failsim.driver.cluster_commands._costs_quorum]
+        code: [failsim.driver.execution.cluster_commands._costs_quorum]
         pins:
           - tests/stories/test_as_documented.py::test_a_node_without_which_there_is_no_quorum_is_not_stopped
         set: 'quorum: dynamic'
@@ -1521,7 +1521,7 @@ chapters:
         statement: 'Each node has a separate event log that keeps the latest 1,000 entries. Time stamps come from the node''s clock, which can be wrong.'
         source: ['our default']
         strength: assumed
-        code: [failsim.cluster.clocks.NodeClock.shows, failsim.driver.world.World.log_event]
+        code: [failsim.cluster.clocks.NodeClock.shows, failsim.driver.core.world.World.log_event]
         pins:
           - tests/stories/test_clocks.py::test_an_entry_bears_the_time_of_its_nodes_clock
           - tests/stories/test_clocks.py::test_two_logs_in_order_of_their_stamps_tell_it_backwards
@@ -1531,7 +1531,7 @@ chapters:
         statement: 'Heartbeats, reservation renewals, health checks, retries, the arbitration wait, registry flushes, and policy periods are timed by the node''s clock. Boots, saves, and process starts are not.'
         source: ['our default']
         strength: assumed
-        code: [failsim.cluster.clocks.COUNTED, failsim.driver.world.World.counted]
+        code: [failsim.cluster.clocks.COUNTED, failsim.driver.core.world.World.counted]
         pins:
           - tests/stories/test_clocks.py::test_a_fast_clock_polls_too_often
           - tests/stories/test_clocks.py::test_a_drifting_clock_is_the_same_with_every_beat_simulated
@@ -1623,7 +1623,7 @@ chapters:
         statement: 'Unless a node is configured to give up its vote, one is chosen at random. A run without a seed chooses the node with the lowest ID.'
         source: ['page dizdarevic.ba 2013-10', 'page technet440.rssing.com article3122']
         strength: observed
-        code: [failsim.cluster.votes.Votes.without, failsim.driver.world.World.with_lots_drawn]
+        code: [failsim.cluster.votes.Votes.without, failsim.driver.core.world.World.with_lots_drawn]
         pins:
           - tests/explore/test_votes.py::test_a_proof_holds_whoever_has_no_vote
           - tests/laws/test_votes.py::test_without_a_witness_the_last_man_stands
@@ -1736,7 +1736,7 @@ chapters:
         statement: 'Start-ClusterNode -ClearQuarantine lets a node join before its quarantine ends.'
         source: ['fact 169']
         strength: documented
-        code: [failsim.scenario.command.OnNode, failsim.cluster.quarantine.EndQuarantine]
+        code: [failsim.commands.requests.OnNode, failsim.cluster.quarantine.EndQuarantine]
         pins:
           - tests/stories/test_quarantine.py::test_it_can_be_cleared
           - tests/stories/test_quarantine.py::test_to_start_it_is_not_to_clear_it
@@ -1787,7 +1787,7 @@ chapters:
         statement: 'Checkpoints are stored with the cluster database, on every node and on a disk witness.'
         source: ['fact 30', 'MSDN checkpointing']
         strength: assumed
-        code: [failsim.cluster.generation.Images, failsim.driver.images.PERFORMERS]
+        code: [failsim.cluster.generation.Images, failsim.driver.handlers.images.PERFORMERS]
         pins:
           - tests/stories/test_generations.py::test_the_library_runs_under_both_generations
           - scenarios/node-by-node.yaml
@@ -1796,7 +1796,7 @@ chapters:
         statement: 'Changing cluster data requires a majority. A node that cannot reach a majority cannot save checkpoints or update the database.'
         source: ['fact 87', 'MSDN databasereadwritemode']
         strength: documented
-        code: [failsim.cluster.quorum.in_majority, failsim.driver.images.PERFORMERS, failsim.driver.updates.PERFORMERS]
+        code: [failsim.cluster.quorum.in_majority, failsim.driver.handlers.images.PERFORMERS, failsim.driver.handlers.updates.PERFORMERS]
         pins:
           - scenarios/minority-gives-way.yaml
           - tests/laws/test_majority.py::test_a_majority_acts_and_nobody_else
@@ -1805,14 +1805,14 @@ chapters:
         statement: 'The Cluster service logs events under the event source name that its Windows Server version uses.'
         source: ['fact 37', 'KB 316772', 'TechNet cc773517']
         strength: documented
-        code: [failsim.driver.world.World.log_event]
+        code: [failsim.driver.core.world.World.log_event]
         pins:
           - tests/stories/test_generations.py::test_the_cluster_service_signs_its_entries_by_its_name_of_the_day
       - id: wsfc-cmdlets
         statement: 'Get-ClusterQuorum, Set-ClusterQuorum, NodeWeight, DynamicWeight, DynamicQuorum, and LowerQuorumPriorityNodeID show and set the quorum votes.'
         source: ['page Set-ClusterQuorum (FailoverClusters module)', 'MSDN nodes-nodeweight', 'MSDN clusters-dynamicquorum']
         strength: documented
-        code: [failsim.cluster.setup.SetQuorum, failsim.cluster.setup.SetNodeWeight, failsim.cluster.setup.SetDynamicQuorum, failsim.cluster.setup.SetLowerPriority]
+        code: [failsim.cluster.reconfiguration.SetQuorum, failsim.cluster.reconfiguration.SetNodeWeight, failsim.cluster.reconfiguration.SetDynamicQuorum, failsim.cluster.reconfiguration.SetLowerPriority]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
   - title: The cluster database
@@ -1836,7 +1836,7 @@ chapters:
         statement: 'Each node has a copy of the cluster database, and an update changes the copy on every active node.'
         source: ['fact 117', 'fact 87', 'KB 217147', 'KB 224999']
         strength: documented
-        code: [failsim.driver.databases.Databases, failsim.cluster.global_update.GlobalUpdate, failsim.judge.of_database.of_database]
+        code: [failsim.driver.core.databases.Databases, failsim.cluster.global_update.GlobalUpdate, failsim.judge.fate_database.of_database]
         pins:
           - scenarios/cluster-aware.yaml
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
@@ -1860,7 +1860,7 @@ chapters:
         statement: 'If the sender of an update fails, the locker node completes the update if any node has applied it. Otherwise, the update is discarded.'
         source: ['fact 87']
         strength: assumed
-        code: [failsim.cluster.global_update.CompleteUpdate, failsim.driver.updates.missed]
+        code: [failsim.cluster.global_update.CompleteUpdate, failsim.driver.handlers.updates.missed]
         pins:
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
         fixed: 'no other behavior keeps updates atomic'
@@ -1876,7 +1876,7 @@ chapters:
         statement: 'Updates are written to the quorum log only while a node is down.'
         source: ['fact 86', 'KB 217147']
         strength: documented
-        code: [failsim.driver.updates._write_ahead, failsim.cluster.quorum_log.append]
+        code: [failsim.driver.handlers.updates._write_ahead, failsim.cluster.quorum_log.append]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
           - scenarios/quorum-log-saves.yaml
@@ -1892,7 +1892,7 @@ chapters:
         statement: 'When the quorum log reaches its maximum size of 64 KB, the cluster takes a database checkpoint and resets the log.'
         source: ['fact 85', 'fact 91', 'KB 225081', 'KB 257897']
         strength: documented
-        code: [failsim.driver.updates._keep_up, failsim.cluster.quorum_log.size]
+        code: [failsim.driver.handlers.updates._keep_up, failsim.cluster.quorum_log.size]
         pins:
           - tests/laws/test_database.py::test_a_full_log_is_begun_anew
       - id: log-size-of-a-witness
@@ -1907,14 +1907,14 @@ chapters:
         statement: 'The cluster takes a database checkpoint when it forms, when a node goes down, and every 4 hours.'
         source: ['fact 85', 'KB 217147']
         strength: documented
-        code: [failsim.driver.database_disk.checkpoint, failsim.driver.database_disk.TakeCheckpoints, failsim.cluster.quorum_log.take_checkpoint]
+        code: [failsim.driver.handlers.database_disk.checkpoint, failsim.driver.handlers.database_disk.TakeCheckpoints, failsim.cluster.quorum_log.take_checkpoint]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
       - id: form-from-log
         statement: 'The node that forms the cluster loads the database checkpoint, verifies it against the checksum in the quorum log, and replays the log.'
         source: ['fact 84', 'fact 83', 'KB 217147']
         strength: documented
-        code: [failsim.cluster.quorum_log.recover, failsim.driver.joining._form, failsim.driver.cluster_changes.adopt]
+        code: [failsim.cluster.quorum_log.recover, failsim.driver.handlers.joining._form, failsim.driver.handlers.cluster_changes.adopt]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
           - tests/laws/test_database.py::test_a_replay_is_the_fold_of_the_updates
@@ -1923,14 +1923,14 @@ chapters:
         statement: 'The database checkpoint is used even if the local CLUSDB is newer, so the cluster can start with an outdated configuration.'
         source: ['fact 88', 'KB 216064', 'KB 217147']
         strength: documented
-        code: [failsim.driver.joining._form]
+        code: [failsim.driver.handlers.joining._form]
         pins:
           - tests/stories/test_database.py::test_the_story_of_an_outdated_start_is_told
       - id: form-from-clusdb
         statement: 'If the quorum log or the database checkpoint is missing or inconsistent, the cluster is formed from the local CLUSDB, even if that is older.'
         source: ['fact 84', 'fact 43', 'KB 217147', 'KB 172951']
         strength: documented
-        code: [failsim.cluster.quorum_log.Unusable, failsim.driver.joining._form]
+        code: [failsim.cluster.quorum_log.Unusable, failsim.driver.handlers.joining._form]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
           - scenarios/stale-node-forms.yaml
@@ -1938,7 +1938,7 @@ chapters:
         statement: 'An unusable quorum log is reset automatically, as on NT 4.0. Later versions of Windows Server require -resetquorumlog.'
         source: ['fact 89', 'KB 258078', 'TechNet cc736599']
         strength: assumed
-        code: [failsim.driver.joining._form]
+        code: [failsim.driver.handlers.joining._form]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
         fixed: 'the startup switches of the Cluster service are not simulated'
@@ -1946,14 +1946,14 @@ chapters:
         statement: 'A joining node replaces its database with that of its sponsor, the active node that it joins through.'
         source: ['fact 83', 'KB 217147']
         strength: documented
-        code: [failsim.driver.joining._join]
+        code: [failsim.driver.handlers.joining._join]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
       - id: reg-exe-is-local
         statement: 'A reg.exe change under HKLM\Cluster affects only one node''s copy and is not replicated.'
         source: ['fact 23', 'MSDN cluster-database']
         strength: assumed
-        code: [failsim.driver.databases.Hive, failsim.driver.writes.make]
+        code: [failsim.driver.core.databases.Hive, failsim.driver.execution.writes.make]
         pins:
           - tests/stories/test_clauses.py::test_reg_exe_changes_the_copy_of_one_node_alone
         fixed: 'the documentation says never to do this, and any other effects are unknown'
@@ -1961,7 +1961,7 @@ chapters:
         statement: 'An update is written to the node''s CLUSDB file as soon as it completes, and not before.'
         source: ['our default']
         strength: assumed
-        code: [failsim.driver.updates.departed]
+        code: [failsim.driver.handlers.updates.departed]
         pins:
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
         fixed: 'the timing is not documented; a delayed flush would add losses with the cause unflushed'
@@ -1969,7 +1969,7 @@ chapters:
         statement: 'A change to the cluster configuration is a single global update, which is applied completely or not at all.'
         source: ['fact 87']
         strength: documented
-        code: [failsim.driver.cluster_changes.carry_out]
+        code: [failsim.driver.handlers.cluster_changes.carry_out]
         pins:
           - tests/stories/test_setup.py::test_the_database_says_what_the_setup_is
           - tests/stories/test_setup.py::test_a_resource_that_is_made_while_it_runs_keeps_what_is_written
@@ -1977,7 +1977,7 @@ chapters:
         statement: 'A database change is rejected on a node that is disconnected from the cluster.'
         source: ['fact 87']
         strength: documented
-        code: [failsim.driver.registry_commands.begin_edits]
+        code: [failsim.driver.execution.registry_commands.begin_edits]
         pins:
           - tests/stories/test_clauses.py::test_the_database_is_not_written_where_the_cluster_is_not_reached
           - scenarios/wrong-side.yaml
@@ -1985,7 +1985,7 @@ chapters:
         statement: 'Setting a private property writes a value under HKLM\Cluster.'
         source: ['fact 61']
         strength: documented
-        code: [failsim.driver.registry_commands.begin_edits, failsim.cluster.database.parameter_key]
+        code: [failsim.driver.execution.registry_commands.begin_edits, failsim.cluster.database.parameter_key]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
@@ -2266,7 +2266,7 @@ chapters:
         statement: 'The registry is flushed to disk a short time after the first unflushed change. A power loss discards unflushed changes.'
         source: ['fact 181', 'Wine flush']
         strength: assumed
-        code: [failsim.driver.node_registries.Flush, failsim.driver.nodes.crash]
+        code: [failsim.driver.handlers.node_registries.Flush, failsim.driver.handlers.nodes.crash]
         pins:
           - scenarios/lazy-flush.yaml
           - tests/wine/test_prefix.py::test_a_power_loss_takes_what_was_not_written_to_the_prefix
@@ -2275,7 +2275,7 @@ chapters:
         statement: 'The writes of one command follow each other without a pause.'
         source: ['our default']
         strength: assumed
-        code: [failsim.driver.steps.RunStep]
+        code: [failsim.driver.execution.steps.RunStep]
         pins:
           - scenarios/torn-transaction.yaml
         set: 'timing: registry_write'
@@ -2283,7 +2283,7 @@ chapters:
         statement: 'A script runs each command 10 ms after the previous one returns.'
         source: ['our default']
         strength: assumed
-        code: [failsim.driver.scripts.RunScript]
+        code: [failsim.driver.execution.scripts.RunScript]
         pins:
           - tests/shells/test_machine.py::test_a_script_decides_by_what_it_finds
         set: 'scenario: pace'
@@ -2291,7 +2291,7 @@ chapters:
         statement: 'Anything that a script reads from outside the simulation has an unknown value. A command that depends on such a value is skipped and reported.'
         source: ['our default']
         strength: assumed
-        code: [failsim.shells.powershell.doubt.leave_out, failsim.shells.machine.PassOver]
+        code: [failsim.shells.powershell.library.skipped.leave_out, failsim.shells.protocol.PassOver]
         pins:
           - tests/shells/test_doubt.py::test_a_script_that_depends_on_what_nobody_knows
           - tests/shells/test_doubt.py::test_a_batch_file_that_depends_on_what_nobody_knows
@@ -2300,7 +2300,7 @@ chapters:
         statement: 'A script command that only reads from outside the simulation does not fail.'
         source: ['our default']
         strength: assumed
-        code: [failsim.shells.powershell.doubt.leave_out]
+        code: [failsim.shells.powershell.library.skipped.leave_out]
         pins:
           - tests/shells/test_doubt.py::test_a_script_that_depends_on_what_nobody_knows
         fixed: 'a script is assumed to run on computers that it was written for'
@@ -2308,7 +2308,7 @@ chapters:
         statement: 'In a collected cluster, the checkpoints of an offline resource match the registry of its owner node.'
         source: ['fact 31', 'our default']
         strength: assumed
-        code: [failsim.clusters.importing.imported]
+        code: [failsim.inventory.to_scenario.imported]
         pins:
           - tests/clusters/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: registry'
@@ -2316,7 +2316,7 @@ chapters:
         statement: 'All nodes of a collected cluster are up when the simulation starts, including nodes that were down during collection.'
         source: ['our default']
         strength: assumed
-        code: [failsim.clusters.importing.imported]
+        code: [failsim.inventory.to_scenario.imported]
         pins:
           - tests/clusters/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: steps'
@@ -2324,7 +2324,7 @@ chapters:
         statement: 'In a collected cluster, a resource of an unknown type is treated as a Generic Service.'
         source: ['our default']
         strength: assumed
-        code: [failsim.clusters.importing.imported]
+        code: [failsim.inventory.to_scenario.imported]
         pins:
           - tests/clusters/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: type'
@@ -2332,7 +2332,7 @@ chapters:
         statement: 'In a collected cluster, an online resource''s dependency on a resource that is not online is ignored.'
         source: ['our default']
         strength: assumed
-        code: [failsim.clusters.importing.imported]
+        code: [failsim.inventory.to_scenario.imported]
         pins:
           - tests/clusters/test_import.py::test_what_is_offline_stays_so_and_what_is_online_does_without_it
         set: 'scenario: depends_on'
@@ -2340,7 +2340,7 @@ chapters:
         statement: 'Set-ItemProperty keeps the type of an existing value if the data can be converted to it. Otherwise, the data determines the type.'
         source: ['fact 184']
         strength: documented
-        code: [failsim.shells.powershell.data.in_kind, failsim.shells.powershell.data.by_itself]
+        code: [failsim.shells.powershell.library.registry_values.in_kind, failsim.shells.powershell.library.registry_values.by_itself]
         pins:
           - tests/shells/test_powershell.py::test_it_leaves_the_registry_that_powershell_leaves
       - id: hive-format
@@ -2387,7 +2387,7 @@ chapters:
           - fact 185
           - page learn.microsoft.com/windows-server/administration/windows-commands/reg
         strength: documented
-        code: [failsim.scenario.reg_exe.parse, failsim.driver.edits.outcome]
+        code: [failsim.commands.reg_exe.parse, failsim.driver.execution.edits.outcome]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
@@ -2396,7 +2396,7 @@ chapters:
         statement: 'reg.exe returns exit code 0 for success and 1 for failure. reg compare returns 2 if it finds differences.'
         source: ['fact 108']
         strength: documented
-        code: [failsim.driver.edits.outcome]
+        code: [failsim.driver.execution.edits.outcome]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
@@ -2404,7 +2404,7 @@ chapters:
         statement: 'reg.exe prints the same messages as on Windows.'
         source: ['fact 111']
         strength: observed
-        code: [failsim.driver.edits.outcome]
+        code: [failsim.driver.execution.edits.outcome]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
@@ -2412,7 +2412,7 @@ chapters:
         statement: 'reg add writes REG_SZ if no type is specified.'
         source: ['fact 110', 'Wine reg-verbs']
         strength: observed
-        code: [failsim.scenario.reg_exe.parse]
+        code: [failsim.commands.reg_exe.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
@@ -2420,14 +2420,14 @@ chapters:
         statement: 'reg add, delete, query, copy, save, and compare work on remote computers. reg export, import, and restore do not.'
         source: ['fact 109']
         strength: documented
-        code: [failsim.scenario.reg_exe.parse]
+        code: [failsim.commands.reg_exe.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: files-of-nodes
         statement: 'A file that a command writes exists only on that node until it is copied to another.'
         source: ['fact 189', 'fact 190']
         strength: documented
-        code: [failsim.shells.disks.Disks, failsim.shells.copying.carried]
+        code: [failsim.shells.filesystem.Disks, failsim.shells.file_commands.carried]
         pins:
           - tests/shells/test_files.py::test_what_lies_on_another_node_is_not_imported
           - tests/shells/test_files.py::test_a_copy_is_on_the_other_node
@@ -2435,14 +2435,14 @@ chapters:
         statement: 'A group''s network name resolves to the group''s owner node while the name is online.'
         source: ['fact 191']
         strength: documented
-        code: [failsim.cluster.plan.ClusterPlan.network_names, failsim.driver.reached.leads]
+        code: [failsim.cluster.plan.ClusterPlan.network_names, failsim.driver.execution.name_resolution.leads]
         pins:
           - tests/shells/test_network_names.py::test_a_network_name_leads_to_the_owner_of_its_group
       - id: reg-asks-nobody
         statement: 'When reg.exe prompts for confirmation, an interactive user answers yes. If no user can answer, it changes nothing and returns exit code 0.'
         source: ['our default', 'fact 183', 'Wine reg-asks']
         strength: assumed
-        code: [failsim.scenario.reg_exe.parse]
+        code: [failsim.commands.reg_exe.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
@@ -2451,7 +2451,7 @@ chapters:
         statement: 'reg add with type REG_LINK stores the text as given.'
         source: ['Wine reg-link']
         strength: assumed
-        code: [failsim.scenario.reg_exe.data]
+        code: [failsim.commands.reg_exe.data]
         pins:
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
         fixed: 'the storage format is not documented'
@@ -2459,7 +2459,7 @@ chapters:
         statement: 'reg restore fails if the key or one of its subkeys is open.'
         source: ['fact 104', 'winreg RegRestoreKey']
         strength: documented
-        code: [failsim.driver.registry_commands.begin_edits]
+        code: [failsim.driver.execution.registry_commands.begin_edits]
         pins:
           - scenarios/open-regedit.yaml
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
@@ -2467,7 +2467,7 @@ chapters:
         statement: 'cluster.exe supports the documented switches for resources, groups, nodes, and the cluster.'
         source: ['fact 118', 'fact 119', 'fact 120', 'fact 121', 'TechNet cc785087', 'TechNet cc783967', 'TechNet cc781201']
         strength: documented
-        code: [failsim.scenario.cluster_exe.parse]
+        code: [failsim.commands.cluster_exe.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/scenario/test_language.py::test_every_documented_word_is_in_the_table
@@ -2475,7 +2475,7 @@ chapters:
         statement: 'cluster.exe adds, removes, and lists checkpoints. It accepts a space after the switch''s colon.'
         source: ['fact 33', 'fact 34', 'TechNet cc785087', 'KB 912397']
         strength: documented
-        code: [failsim.scenario.cluster_exe.parse]
+        code: [failsim.commands.cluster_exe.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - scenarios/remove-edit-add.yaml
@@ -2483,7 +2483,7 @@ chapters:
         statement: '/wait waits until the operation finishes, and /wait:N waits up to N seconds. Without /wait, /online and /offline wait 10 s, and group /moveto waits 20 s.'
         source: ['fact 118', 'fact 119', 'fact 182', 'TechNet cc783967']
         strength: documented
-        code: [failsim.scenario.cluster_exe.parse, failsim.driver.steps.RunStep]
+        code: [failsim.commands.cluster_exe.parse, failsim.driver.execution.steps.RunStep]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_a_group_has_moved_when_it_is_online_again
@@ -2491,7 +2491,7 @@ chapters:
         statement: 'cluster.exe returns the Win32 error code as its exit code.'
         source: ['fact 122']
         strength: assumed
-        code: [failsim.driver.prompt.conclude]
+        code: [failsim.driver.execution.results.conclude]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
         fixed: 'this is general knowledge, and it does not affect scripts that only test for 0'
@@ -2499,7 +2499,7 @@ chapters:
         statement: 'The FailoverClusters cmdlets have the same effects as the equivalent cluster.exe commands.'
         source: ['fact 35', 'fact 36', 'fact 123', 'page learn.microsoft.com/powershell/module/failoverclusters']
         strength: documented
-        code: [failsim.scenario.powershell.parse]
+        code: [failsim.commands.cmdlets.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/scenario/test_language.py::test_every_documented_word_is_in_the_table
@@ -2507,14 +2507,14 @@ chapters:
         statement: 'A cmdlet waits until its operation finishes. With -Wait 0, it returns immediately.'
         source: ['fact 124', 'page learn.microsoft.com/powershell/module/failoverclusters/stop-clusterresource']
         strength: documented
-        code: [failsim.scenario.powershell.parse]
+        code: [failsim.commands.cmdlets.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: cmdlet-binding
         statement: 'Scripts and single commands bind parameters as PowerShell does. A command with a parameter that failsim does not simulate is not analyzed.'
         source: ['page about_Parameters', 'page learn.microsoft.com/powershell/module/failoverclusters']
         strength: documented
-        code: [failsim.scenario.binding.bind]
+        code: [failsim.commands.binding.bind]
         pins:
           - tests/scenario/test_binding.py::test_a_line_gives_the_same_request_on_both_routes
           - tests/scenario/test_binding.py::test_a_binding_error_is_the_same_on_both_routes
@@ -2522,21 +2522,21 @@ chapters:
         statement: 'Piping a node or group to a cmdlet selects the objects that it owns, and piping a cluster selects that cluster. Undocumented pipeline input is not analyzed.'
         source: ['page learn.microsoft.com/powershell/module/failoverclusters']
         strength: documented
-        code: [failsim.shells.powershell.clusters.take]
+        code: [failsim.shells.powershell.library.failover.take]
         pins:
           - tests/shells/test_cluster_commands.py::test_cluster_cmdlets
       - id: checkpoint-by-name
         statement: 'Remove-ClusterCheckpoint needs no resource name if only one resource has a checkpoint with the given name.'
         source: ['fact 35']
         strength: documented
-        code: [failsim.shells.powershell.clusters.take]
+        code: [failsim.shells.powershell.library.failover.take]
         pins:
           - tests/shells/test_cluster_commands.py::test_a_checkpoint_is_found_by_its_name
       - id: first-cluster-name
         statement: 'If the scenario does not name the cluster, the first name passed to -Cluster or /cluster: becomes its name. Any other name refers to a different cluster.'
         source: ['our default']
         strength: assumed
-        code: [failsim.scenario.cluster_names.why_other]
+        code: [failsim.commands.cluster_names.why_other]
         pins:
           - tests/shells/test_cluster_commands.py::test_a_second_cluster
         set: 'scenario: cluster.name'
@@ -2544,7 +2544,7 @@ chapters:
         statement: 'A service is treated as not clustered if every resource''s service is known, and its name neither matches one of them nor could be the display name of one.'
         source: ['our default']
         strength: assumed
-        code: [failsim.scenario.services.doubt_about]
+        code: [failsim.commands.services.doubt_about]
         pins:
           - tests/shells/test_cluster_commands.py::test_service_names
         set: 'scenario: properties: ServiceName'
@@ -2552,21 +2552,21 @@ chapters:
         statement: 'The registry provider''s cmdlets work on HKLM: paths and support the documented value types.'
         source: ['fact 116', 'page about_Registry_Provider']
         strength: documented
-        code: [failsim.scenario.powershell.parse, failsim.driver.edits.outcome]
+        code: [failsim.commands.cmdlets.parse, failsim.driver.execution.edits.outcome]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: set-keeps-type
         statement: 'Set-ItemProperty without -Type keeps a value''s type if the data can be converted to it.'
         source: ['fact 184', 'page github.com/PowerShell/PowerShell RegistryProvider.cs']
         strength: documented
-        code: [failsim.driver.edits.outcome]
+        code: [failsim.driver.execution.edits.outcome]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
       - id: net-exe
         statement: 'net start and net stop accept the Cluster service or the service of a cluster resource.'
         source: ['fact 140', 'KB 188674']
         strength: documented
-        code: [failsim.scenario.net_exe.parse]
+        code: [failsim.commands.net_exe.parse]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - scenarios/started-by-hand.yaml
@@ -2575,7 +2575,7 @@ chapters:
         statement: 'Cryptographic checkpoints are documented, but failsim does not simulate them.'
         source: ['fact 25', 'MS-CMRP 3.1.1.1.1.1']
         strength: assumed
-        code: [failsim.scenario.cluster_exe.parse, failsim.driver.listings.of_resource]
+        code: [failsim.commands.cluster_exe.parse, failsim.driver.execution.listings.of_resource]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
         fixed: 'they are not implemented, and a command that uses them reports this'
@@ -2583,7 +2583,7 @@ chapters:
         statement: 'When a command fails because of a cluster control code, it returns that control code''s documented error.'
         source: ['fact 14', 'fact 15', 'fact 16', 'fact 17', 'fact 18', 'fact 19']
         strength: documented
-        code: [failsim.driver.cluster_commands._list]
+        code: [failsim.driver.execution.cluster_commands._list]
         pins:
           - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
@@ -2591,21 +2591,21 @@ chapters:
         statement: 'A resource that is pending in the opposite direction rejects a command with ERROR_INVALID_STATE. A moving group rejects it with ERROR_CLUSTER_GROUP_MOVING.'
         source: ['fact 125', 'SEC 4000-5999', 'MS-CMRP 3.1.4.1.18', 'MS-CMRP 3.1.4.1.19']
         strength: documented
-        code: [failsim.driver.cluster_commands._resource]
+        code: [failsim.driver.execution.cluster_commands._resource]
         pins:
           - tests/stories/test_clauses.py::test_what_is_on_its_way_refuses_the_way_back
       - id: percent-signs
         statement: 'In a batch file, %% becomes one percent sign. On the command line, it stays as two.'
         source: ['fact 186']
         strength: documented
-        code: [failsim.shells.batch.expanding.percent]
+        code: [failsim.shells.batch.expansion.percent]
         pins:
           - tests/shells/test_batch.py::test_it_says_and_leaves_what_cmd_does
       - id: batch-files
         statement: 'Batch files are parsed as in cmd.exe: variables are expanded line by line, a block in parentheses is read as a whole, and errorlevel controls branching.'
         source: ['page learn.microsoft.com/windows-server/administration/windows-commands/cmd']
         strength: documented
-        code: [failsim.shells.batch.parsing.read, failsim.shells.batch.running.Batch]
+        code: [failsim.syntax.batch.read, failsim.shells.batch.interpreter.Batch]
         pins:
           - tests/shells/test_batch.py::test_it_says_and_leaves_what_cmd_does
           - tests/shells/test_batch.py::test_a_command_runs_however_it_is_started

@@ -163,8 +163,8 @@ class ScenarioFile(pytest.File):
 
     def collect(self) -> Iterator[pytest.Item]:
         """Load the scenario, for its title and labels."""
-        from failsim.scenario.document import ScenarioError  # noqa: PLC0415 - who has no scenarios imports nothing
         from failsim.scenario.loader import load  # noqa: PLC0415
+        from failsim.syntax.yaml_document import ScenarioError  # noqa: PLC0415 - who has no scenarios imports nothing
 
         try:
             scenario = load(_near(self.path))
@@ -184,7 +184,7 @@ class ScenarioItem(pytest.Item):
         self.scenario = scenario
         cluster = scenario.cluster
         self.add_marker(pytest.mark.failsim(profile=str(cluster.profile), policy=str(cluster.policy)))
-        from failsim.explore.openings import told  # noqa: PLC0415 - who has no scenarios imports nothing
+        from failsim.explore.runs.open_bounds import told  # noqa: PLC0415 - who has no scenarios imports nothing
 
         self.open = bool(told(scenario))
         if self.open:
@@ -195,7 +195,7 @@ class ScenarioItem(pytest.Item):
         """Run it. Raises OutcomeError."""
         from failsim.api import run  # noqa: PLC0415
         from failsim.report.account import notes  # noqa: PLC0415
-        from failsim.report.story import golden, story  # noqa: PLC0415
+        from failsim.report.failure_text import golden, story  # noqa: PLC0415
 
         verdict = run(self.scenario)
         self.user_properties += [(NOTED, f"{verdict.file}: {line}") for line in notes(verdict)]
@@ -220,7 +220,7 @@ class ScenarioItem(pytest.Item):
     def _explore(self) -> None:
         """Every schedule. Raises OutcomeError: the shortest that breaks an expectation, or what was not explored."""
         from failsim.api import check, replay  # noqa: PLC0415
-        from failsim.report.story import story  # noqa: PLC0415
+        from failsim.report.failure_text import story  # noqa: PLC0415
 
         checked = check(self.scenario)
         if checked.counterexample is not None:
@@ -250,7 +250,7 @@ class ScenarioItem(pytest.Item):
         self.user_properties.append((UPDATED, _near(path)))
 
     def _compare(self, found: str) -> None:
-        from failsim.report.story import facts  # noqa: PLC0415
+        from failsim.report.failure_text import facts  # noqa: PLC0415
 
         path = self.golden
         name = _near(path)
@@ -383,7 +383,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     """What became of the writes of a test's runs, below the traceback of the test."""
     report = yield
     if report.failed and report.when == "call" and _RUNS in item.stash:
-        from failsim.report.story import golden  # noqa: PLC0415
+        from failsim.report.failure_text import golden  # noqa: PLC0415
 
         for verdict in item.stash[_RUNS]:
             report.sections.append((f"failsim: {verdict.file or verdict.begin.scenario}", golden(verdict)))

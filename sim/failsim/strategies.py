@@ -23,10 +23,10 @@ except ImportError:  # pragma: no cover - the tests have it
     ) from None
 
 from failsim.api import ScenarioOrPath, as_scenario, loads, run
-from failsim.explore.replay import tell, token
+from failsim.explore.runs.rerun import tell, token
 from failsim.results import Run
 from failsim.scenario.model import Scenario
-from failsim.scenario.written import write
+from failsim.syntax.yaml_writer import write
 
 __all__ = ["Schedule", "documents", "runs", "scenarios", "schedules"]
 

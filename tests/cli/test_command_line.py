@@ -17,7 +17,7 @@ from rich.console import Console
 
 import failsim
 from failsim.cli import COMMANDS, main
-from failsim.history.lines import from_lines
+from failsim.history.jsonl import from_lines
 from failsim.judge.verdict import Verdict
 from failsim.report.scenario_result import show
 from tests import sizes

@@ -17,11 +17,11 @@ import pytest
 import failsim
 from failsim.api import write_imported
 from failsim.cli import main
-from failsim.clusters import folder as collected_folder
-from failsim.clusters.importing import Imported
-from failsim.clusters.reader import read_cluster
-from failsim.scenario.document import SIZE_LIMIT
-from failsim.scenario.saved import read_saved
+from failsim.inventory import archive as collected_folder
+from failsim.inventory.reader import read_cluster
+from failsim.inventory.to_scenario import Imported
+from failsim.syntax.procedure_file import read_saved
+from failsim.syntax.yaml_document import SIZE_LIMIT
 
 KEY = r"HKLM\SOFTWARE\Contoso\Spooler"
 CLUSTER = r"""scenario: A print cluster

@@ -8,8 +8,8 @@ from click.testing import CliRunner
 
 import failsim
 from failsim.cli import main
-from failsim.shells.choosing import Form, detect
-from failsim.shells.surroundings import Surroundings, names_of
+from failsim.shells.detect import Form, detect
+from failsim.shells.environment import Surroundings, names_of
 
 CLUSTER = r"""
 scenario: A print cluster

@@ -19,7 +19,7 @@ from typing import Any
 import pytest
 
 import failsim
-from failsim.explore.executors import processes
+from failsim.explore.runs.executors import processes
 from tests.library import ROOT
 
 pytestmark = pytest.mark.skipif(not sys.platform.startswith("linux"), reason="asks /proc what runs")

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from failsim.judge.telling import joined, line_ranges
+from failsim.judge.wording import joined, line_ranges
 from tests.cli.test_inputs import SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
 from tests.cli.test_results import EDIT, PATH, call
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from time import process_time
 
-from failsim.clusters import audited, read_cluster
+from failsim.inventory import audited, read_cluster
 from failsim.registry import KeyPath, KeyTree, Value, import_reg, write_reg
 
 

@@ -17,13 +17,13 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from failsim.cluster import database, setup
-from failsim.driver import listings, things
+from failsim.cluster import database, reconfiguration
+from failsim.driver.core.world import World
+from failsim.driver.execution import cmdlet_objects, listings
 from failsim.driver.run import Run
-from failsim.driver.world import World
 from failsim.history import events
 from failsim.registry import KeyPath
-from failsim.shells.machine import Thing
+from failsim.shells.protocol import Thing
 from tests.differential.pwsh import PWSH, require_pwsh
 
 SCRIPT = str(files("failsim").joinpath("data", "collector.ps1"))
@@ -81,7 +81,7 @@ class Collector:
             "quorum": {"QuorumType": str(world.plan.quorum.model), "QuorumResource": world.plan.quorum.witness},
             "nodes": [
                 {
-                    **_plain(things.node(world.cluster, node)),
+                    **_plain(cmdlet_objects.node(world.cluster, node)),
                     "Closed": node in closed,
                     "Silent": node in silent,
                     "LogBegins": _file_time(BEFORE + 1_000_000 * number),
@@ -90,7 +90,7 @@ class Collector:
                 for number, node in enumerate(world.plan.nodes)
             ],
             "groups": [
-                {**_plain(things.group(world.cluster, name)), "OwnerNodes": group.preferred_owners}
+                {**_plain(cmdlet_objects.group(world.cluster, name)), "OwnerNodes": group.preferred_owners}
                 for name, group in world.cluster.plan.groups.items()
             ],
             "resources": [_resource(world, name, (parameters or {}).get(name, {})) for name in world.cluster.resources],
@@ -152,8 +152,8 @@ def _resource(world: World, name: str, more: Mapping[str, object] | str) -> dict
     stored = {each: value.plain() for each, value in listings.stored(cluster.plan, root, name, common=False).items()}
     private = {} if isinstance(more, str) else {**stored, **more}
     return {
-        **_plain(things.resource(cluster, name)),
-        "OwnerNodes": setup.possible_owners(cluster, name),
+        **_plain(cmdlet_objects.resource(cluster, name)),
+        "OwnerNodes": reconfiguration.possible_owners(cluster, name),
         "DependencyExpression": " and ".join(f"([{need}])" for need in cluster.plan.resources[name].depends_on),
         "Checkpoints": [{"Name": str(each.key)} for each in database.listed(world.plan, root, name)],
         "Private": [{"Name": each, "Value": value} for each, value in private.items()],

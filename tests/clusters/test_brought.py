@@ -13,8 +13,8 @@ import pytest
 
 import failsim
 from failsim import ClusterError, ScenarioError, audit, import_cluster
-from failsim.clusters import Cluster, read_cluster
 from failsim.history import events
+from failsim.inventory import Cluster, read_cluster
 from failsim.registry import EMPTY, KeyPath, Value, write_hive, write_reg
 from tests import sizes
 from tests.cli.test_command_line import called

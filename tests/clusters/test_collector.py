@@ -11,7 +11,7 @@ from msgspec.structs import replace
 import failsim
 from failsim import audit, import_cluster
 from failsim.cli import main
-from failsim.clusters import Cluster, read_cluster
+from failsim.inventory import Cluster, read_cluster
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, diff
 from failsim.simulated.run import begun
 from tests import sizes

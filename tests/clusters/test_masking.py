@@ -13,8 +13,8 @@ import pytest
 from msgspec.structs import replace
 
 import failsim
-from failsim.clusters import read_cluster
-from failsim.clusters.model import mask_of
+from failsim.inventory import read_cluster
+from failsim.inventory.model import mask_of
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, write_reg
 from failsim.simulated.run import begun
 from tests.clusters.planted import (

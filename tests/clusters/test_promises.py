@@ -15,8 +15,8 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.api import write_imported
-from failsim.clusters import read_cluster
-from failsim.clusters.importing import imported
+from failsim.inventory import read_cluster
+from failsim.inventory.to_scenario import imported
 from tests import sizes
 from tests.clusters.lived import SERVICES, VENDOR, Lived
 from tests.clusters.test_collector import collected

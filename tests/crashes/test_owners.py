@@ -15,7 +15,7 @@ from failsim.checkpoint.engine import OWN_SOURCE, SOURCE, STORE_DAMAGED
 from failsim.checkpoint.store import Contested, Found
 from failsim.cluster.membership import RESERVATION_LOST
 from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan
-from failsim.driver.quorum_disk import Report
+from failsim.driver.core.quorum_disk import Report
 from failsim.driver.run import Run
 from failsim.history import events
 from failsim.history.events import AnyEvent

@@ -14,14 +14,15 @@ from itertools import count, islice
 from typing import Any
 from unittest.mock import patch
 
-from failsim.shells.batch import commands as batch_commands
+from failsim.shells.batch import builtins as batch_commands
 from failsim.shells.batch import loops
-from failsim.shells.powershell import functions, methods
-from failsim.shells.powershell.cmdlets import TAKE
-from failsim.shells.powershell.compiling import Part
-from failsim.shells.powershell.running import Running
-from failsim.shells.powershell.steps import STEPS
-from failsim.shells.powershell.values import Block
+from failsim.shells.powershell.library import methods
+from failsim.shells.powershell.library.table import TAKE
+from failsim.shells.powershell.runtime.compiler import Part
+from failsim.shells.powershell.runtime.values import Block
+from failsim.shells.powershell.vm import functions
+from failsim.shells.powershell.vm.control_ops import STEPS
+from failsim.shells.powershell.vm.interpreter import Running
 from tests.differential.forms import WEIGHTS, forms
 from tests.differential.generator import IN_ROUNDS, MAIN, Pair, generate
 from tests.differential.traces import simulate

@@ -9,7 +9,7 @@ from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 import failsim
-from failsim.cli.ending import status
+from failsim.cli.exit_codes import status
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario

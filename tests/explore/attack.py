@@ -25,12 +25,12 @@ from typing import Any
 from unittest.mock import patch
 
 import failsim
-from failsim.driver.choices import Seeded
+from failsim.driver.core.choices import Seeded
 from failsim.driver.run import RunError
 from failsim.explore.check import Check, check
-from failsim.explore.open_choices import OpenChoices
-from failsim.explore.outcome import outcome
-from failsim.explore.replay import tell
+from failsim.explore.checker.symbolic_choices import OpenChoices
+from failsim.explore.runs.outcome import outcome
+from failsim.explore.runs.rerun import tell
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import At, Scenario
 

@@ -1,4 +1,4 @@
-"""Both orders of what `failsim.explore.ties` says has none: they must come to one state, and to one verdict.
+"""Both orders of what `failsim.explore.checker.partial_order` says has none: they must come to one state, and to one verdict.
 
     python -m tests.explore.both_orders 500    # so many random scenarios; without a number the library
 
@@ -19,13 +19,13 @@ from unittest.mock import patch
 
 import failsim
 from failsim.cluster.effects import Operation
-from failsim.driver.flights import Flight
-from failsim.driver.world import World
-from failsim.explore import open_choices
+from failsim.driver.core.flights import Flight
+from failsim.driver.core.world import World
 from failsim.explore.check import check
-from failsim.explore.fingerprint import Fingerprints
-from failsim.explore.path import Path
-from failsim.explore.ties import to_be_first
+from failsim.explore.checker import symbolic_choices
+from failsim.explore.checker.fingerprint import Fingerprints
+from failsim.explore.checker.partial_order import to_be_first
+from failsim.explore.checker.path import Path
 from failsim.scenario.model import Scenario
 from tests.explore.attack import made
 from tests.library import NAMES, scenario
@@ -107,7 +107,7 @@ def _kept(path: Path) -> Iterator[None]:
 def compared(of: Scenario, *, seed: int = 0, share: float = 1.0, at_most: int = 200) -> int:
     """Check the scenario, and try both orders at this share of its ties; at how many. Raises Differ."""
     orders = Orders(of, seed, share)
-    with patch.object(open_choices, "to_be_first", orders):
+    with patch.object(symbolic_choices, "to_be_first", orders):
         found = check(of, at_most=at_most)
     for failure in found.failures:
         assert "internal error in failsim" not in failure, failure

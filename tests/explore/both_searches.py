@@ -12,9 +12,9 @@ import sys
 from unittest.mock import patch
 
 import failsim
-from failsim.explore import schedules
 from failsim.explore.check import check
-from failsim.explore.search import HISTORIES, USUAL
+from failsim.explore.checker import strategy
+from failsim.explore.checker.search import HISTORIES, USUAL
 from failsim.scenario.model import Scenario
 from tests.explore.attack import made
 from tests.explore.growth import answers
@@ -31,7 +31,7 @@ def differing(of: Scenario, at_most: int = MOST) -> str | None:
     old = check(of, at_most=at_most, reductions=HISTORIES)
     if not old.complete:
         raise ValueError(old.left[0])
-    with patch.object(schedules, "MANY", JOINED_AFTER):
+    with patch.object(strategy, "MANY", JOINED_AFTER):
         new = check(of, at_most=at_most, reductions=USUAL)
     if answers(old) == answers(new) and new.complete:
         return None

@@ -27,8 +27,8 @@ from unittest.mock import patch
 
 import failsim
 from failsim.driver.run import Run
-from failsim.explore.schedules import Work
-from failsim.explore.tally import Tally
+from failsim.explore.checker.strategy import Work
+from failsim.explore.checker.tally import Tally
 from failsim.scenario.model import Scenario
 from tests.quality.throughput import shares_of
 

@@ -21,7 +21,7 @@ from typing import Any, NamedTuple
 
 import failsim
 from failsim.explore.check import Check, Enough, check
-from failsim.explore.search import HISTORIES, USUAL, Reduction
+from failsim.explore.checker.search import HISTORIES, USUAL, Reduction
 from failsim.scenario.model import Scenario
 from tests.library import NAMES, scenario
 

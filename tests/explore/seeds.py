@@ -27,10 +27,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 import failsim
-from failsim.explore.executors import cores, dask, processes
-from failsim.explore.outcome import Work
+from failsim.explore.runs.executors import cores, dask, processes
+from failsim.explore.runs.outcome import Work
 from failsim.explore.sweep import Share, Sweep
-from failsim.history.lines import digest
+from failsim.history.jsonl import digest
 from tests.library import NAMES, ROOT, scenario
 
 OLDEST = (3, 11)

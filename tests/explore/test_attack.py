@@ -7,8 +7,8 @@ import pytest
 import failsim
 from failsim.explore.check import check
 from failsim.explore.lossmap import loss_map
-from failsim.explore.outcome import outcome
-from failsim.explore.replay import tell
+from failsim.explore.runs.outcome import outcome
+from failsim.explore.runs.rerun import tell
 from failsim.judge.verdict import Verdict
 from tests.explore.attack import attack, attacked, made, old_window
 

@@ -15,13 +15,13 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.cluster.profile import Window
+from failsim.commands.requests import DeleteKey
 from failsim.explore.blame import Cure, blame, blame_all
-from failsim.explore.counterfactual import Case, Repeated
-from failsim.explore.replay import tell
-from failsim.history.verdict import Fate
+from failsim.explore.repair.counterfactual import Case, Repeated
+from failsim.explore.runs.rerun import tell
+from failsim.history.fates import Fate
 from failsim.judge.advice import GONE
 from failsim.judge.verdict import Verdict
-from failsim.scenario.command import DeleteKey
 from failsim.scenario.model import At, Scenario
 from tests import sizes
 from tests.library import NAMES, ROOT, scenario

@@ -12,13 +12,13 @@ import pytest
 
 import failsim
 from failsim.cli import main
-from failsim.driver.choices import Pinned
+from failsim.driver.core.choices import Pinned
 from failsim.explore.check import Check, check
-from failsim.explore.outcome import Outcome, outcome
-from failsim.explore.schedules import Part, Runs, Work, explore
-from failsim.explore.search import ALL, HISTORIES, USUAL, Leaf, Reduction, Search
-from failsim.explore.shortest import shortest
-from failsim.explore.tally import Tally
+from failsim.explore.checker.search import ALL, HISTORIES, USUAL, Leaf, Reduction, Search
+from failsim.explore.checker.shortest import shortest
+from failsim.explore.checker.strategy import Part, Runs, Work, explore
+from failsim.explore.checker.tally import Tally
+from failsim.explore.runs.outcome import Outcome, outcome
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run

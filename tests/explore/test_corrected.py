@@ -3,8 +3,8 @@
 import pytest
 
 import failsim
-from failsim.cli.ending import status
-from failsim.explore.corrected import corrected
+from failsim.cli.exit_codes import status
+from failsim.explore.repair.autofix import corrected
 from tests.shells.procedures import MAIL, PROCEDURES, SCAN
 
 LOSSY = [each for each in PROCEDURES if each.status == 1]

@@ -10,7 +10,7 @@ import pytest
 
 import failsim
 from failsim.explore import sweep as module
-from failsim.explore.executors import DaskError, dask
+from failsim.explore.runs.executors import DaskError, dask
 from tests.library import scenario
 
 distributed = pytest.importorskip("distributed", reason="a Dask cluster needs the extra dask")
@@ -46,7 +46,7 @@ def test_a_worker_killed_in_the_middle_changes_nothing(monkeypatch: pytest.Monke
 
 
 def test_no_scheduler_is_one_line(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("failsim.explore.executors.PATIENCE", "1s")
+    monkeypatch.setattr("failsim.explore.runs.executors.PATIENCE", "1s")
     with (
         pytest.raises(DaskError, match=r"no Dask scheduler at 'tcp://127.0.0.1:1'") as refused,
         dask("tcp://127.0.0.1:1"),

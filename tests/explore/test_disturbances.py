@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import failsim
-from failsim.cli import exploring, main, rehearsing
+from failsim.cli import explore, main, runbook
 from failsim.explore.check import Check, check
 from failsim.explore.disturbances import disturbed
 
@@ -84,9 +84,9 @@ def test_within_is_the_time_of_the_whole_call(tmp_path: Path, monkeypatch) -> No
 
     def search_all(*how: Any, since: float) -> Check:
         begun.append(since)
-        return exploring.search_all(*how, since=since)
+        return explore.search_all(*how, since=since)
 
-    monkeypatch.setattr(rehearsing, "search_all", search_all)
+    monkeypatch.setattr(runbook, "search_all", search_all)
     cluster, change = tmp_path / "cluster.yaml", tmp_path / "change.txt"
     cluster.write_text(CLUSTER, encoding="utf-8")
     change.write_text("reg add HKLM\\SOFTWARE\\R /v Port /t REG_DWORD /d 81 /f\n", encoding="utf-8")

@@ -15,8 +15,8 @@ from failsim.explore.disturbances import disturbed
 from failsim.explore.lossmap import loss_map
 from failsim.explore.sweep import sweep
 from failsim.history.account import Entry, Location, Status
-from failsim.judge.alike import key
 from failsim.judge.monitor import Monitor
+from failsim.judge.state_key import key
 from failsim.report.check import show_check
 from failsim.scenario.model import Scenario
 

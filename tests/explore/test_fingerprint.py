@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from failsim.cluster.state import Cluster
-from failsim.driver.flights import Running
-from failsim.driver.world import World
-from failsim.explore.fingerprint import SHORT_SIGHTED
+from failsim.driver.core.flights import Running
+from failsim.driver.core.world import World
+from failsim.explore.checker.fingerprint import SHORT_SIGHTED
 from failsim.simulated.run import run
 from tests.explore.growth import procedure, real
 from tests.library import NAMES, scenario

@@ -11,11 +11,11 @@ import pytest
 
 import failsim
 from failsim.cli import main
-from failsim.driver.choices import Seeded
-from failsim.explore.guided import guided
-from failsim.explore.record import NAME, RecordError
-from failsim.explore.replay import tell
-from failsim.history.lines import to_lines
+from failsim.driver.core.choices import Seeded
+from failsim.explore.runs.guided import guided
+from failsim.explore.runs.rerun import tell
+from failsim.explore.sampling.journal import NAME, RecordError
+from failsim.history.jsonl import to_lines
 from tests.library import ROOT, scenario
 
 WINDOW = str(ROOT / "scenarios" / "maintenance-window.yaml")

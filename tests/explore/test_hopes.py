@@ -7,9 +7,9 @@ from unittest.mock import patch
 import pytest
 
 import failsim
-from failsim.explore import schedules, search
 from failsim.explore.check import check
-from failsim.explore.search import HISTORIES
+from failsim.explore.checker import search, strategy
+from failsim.explore.checker.search import HISTORIES
 from tests.explore.attack import ODD, attack
 from tests.explore.growth import answers
 
@@ -62,11 +62,11 @@ FLUSHED_OR_NOT = r"""
 """
 
 
-@pytest.mark.parametrize("many", [1, schedules.MANY], ids=["joined", "by states"])
+@pytest.mark.parametrize("many", [1, strategy.MANY], ids=["joined", "by states"])
 @pytest.mark.parametrize("steps", [KILLED_IF_LATE, LISTED_LATER, TWO_LINES_ALIKE, FLUSHED_OR_NOT], ids=range(4))
 def test_states_say_what_histories_say(steps, many) -> None:
     scenario = failsim.loads(CLUSTER + steps)
-    with patch.object(schedules, "MANY", many):
+    with patch.object(strategy, "MANY", many):
         new, old = check(scenario), check(scenario, reductions=HISTORIES)
     assert (new.left, old.left, new.failures) == ((), (), ())
     assert answers(new) == answers(old)

@@ -13,8 +13,8 @@ from contextlib import suppress
 import pytest
 
 from failsim.explore.check import check
-from failsim.explore.search import Search, uncollected
-from failsim.explore.tally import Tally
+from failsim.explore.checker.search import Search, uncollected
+from failsim.explore.checker.tally import Tally
 from tests import sizes
 from tests.library import ROOT, scenario
 

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from failsim.explore.interval import interval
+from failsim.explore.sampling.confidence import interval
 
 
 def at_least(count: int, runs: int, share: float) -> Fraction:

@@ -9,11 +9,11 @@ from unittest.mock import patch
 import pytest
 
 import failsim
-from failsim.explore import schedules
 from failsim.explore.check import Enough, check
-from failsim.explore.joined import START, Joined
-from failsim.explore.search import HISTORIES, Search, uncollected
-from failsim.explore.tally import Tally
+from failsim.explore.checker import strategy
+from failsim.explore.checker.search import HISTORIES, Search, uncollected
+from failsim.explore.checker.state_merging import START, Joined
+from failsim.explore.checker.tally import Tally
 from failsim.scenario.model import Scenario
 from tests.explore.attack import made
 from tests.explore.growth import answers, procedure
@@ -66,7 +66,7 @@ def test_what_only_two_things_at_one_instant_come_to_is_not_lost() -> None:
 def test_a_search_that_knows_what_there_is_ends_sooner_and_says_the_same() -> None:
     change = procedure(2, faults=1, pace="30s")
     whole = check(change)
-    with patch.object(schedules, "MANY", 5):
+    with patch.object(strategy, "MANY", 5):
         known = check(change)
     assert known.complete
     assert known.schedules < whole.schedules
@@ -80,7 +80,7 @@ def test_a_time_that_ends_while_schedules_are_shortened_leaves_the_proof() -> No
             raise Enough("the time is over")
 
     ended = []
-    with patch.object(schedules, "SHORTER", 0):
+    with patch.object(strategy, "SHORTER", 0):
         found = check(scenario("maintenance-window"), progress=progress)
     assert ended == [True]
     assert found.complete

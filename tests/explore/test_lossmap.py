@@ -11,9 +11,9 @@ from hypothesis import strategies as st
 
 import failsim
 from failsim.cli import main
-from failsim.driver.choices import Pinned
+from failsim.driver.core.choices import Pinned
 from failsim.explore.lossmap import Fates, LossMap, Piece
-from failsim.explore.outcome import outcome
+from failsim.explore.runs.outcome import outcome
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run

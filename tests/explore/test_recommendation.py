@@ -11,12 +11,12 @@ from click.testing import CliRunner
 from msgspec.structs import replace
 
 import failsim
-from failsim.cli import rehearsing
-from failsim.cli.rehearsing import recommendation, runbook
-from failsim.explore.corrected import correction
-from failsim.explore.packed import pack_scenario, unpack_scenario
-from failsim.explore.trial import baseline
-from failsim.history.verdict import Fate
+from failsim.cli import runbook as rehearsing
+from failsim.cli.runbook import recommendation, runbook
+from failsim.explore.repair.autofix import correction
+from failsim.explore.repair.trial import baseline
+from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
+from failsim.history.fates import Fate
 from failsim.judge.machine_keys import is_machine_wide
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath

@@ -1,7 +1,7 @@
 """Regions: beats that have to lie on their grids."""
 
-from failsim.explore.region import Grid, Region
-from failsim.explore.zone import Zone
+from failsim.explore.checker.region import Grid, Region
+from failsim.explore.checker.zone import Zone
 
 
 def test_a_beat_that_leaves_no_place_for_another_is_found_out_early(monkeypatch):

@@ -14,11 +14,11 @@ from msgspec.structs import replace
 import failsim
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan
-from failsim.explore.packed import PackedError, pack_scenario, unpack_scenario
-from failsim.explore.token import Recipe, TokenError, pack, unpack
-from failsim.history.lines import to_lines
+from failsim.commands.requests import Command, SetValue, Shell, Target
+from failsim.explore.runs.scenario_codec import PackedError, pack_scenario, unpack_scenario
+from failsim.explore.runs.token import Recipe, TokenError, pack, unpack
+from failsim.history.jsonl import to_lines
 from failsim.registry import KeyPath, KeyTree, Value
-from failsim.scenario.command import Command, SetValue, Shell, Target
 from failsim.scenario.model import At, Do, Scenario, Step
 from tests.library import NAMES, scenario
 

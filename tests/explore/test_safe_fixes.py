@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from failsim.explore.corrected import correction
+from failsim.explore.repair.autofix import correction
 from failsim.shells.tracing import Ran, recording
 from tests.shells.procedures import MAIL, SCAN
 

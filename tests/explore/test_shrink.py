@@ -12,11 +12,11 @@ from collections.abc import Iterator
 import pytest
 
 import failsim
-from failsim.explore.explicit import renumbered
+from failsim.explore.runs.pinned_scenario import renumbered
 from failsim.explore.shrink import measure
-from failsim.explore.target import ShrinkError
-from failsim.scenario.document import compose
-from failsim.scenario.written import write
+from failsim.explore.shrinker.target import ShrinkError
+from failsim.syntax.yaml_document import compose
+from failsim.syntax.yaml_writer import write
 from tests import sizes
 from tests.library import scenario
 from tests.reference.timeline import generate, to_yaml

@@ -10,8 +10,8 @@ import pytest
 from hypothesis import HealthCheck, find, given, settings
 
 import failsim
-from failsim.explore.token import unpack
-from failsim.history.lines import to_lines
+from failsim.explore.runs.token import unpack
+from failsim.history.jsonl import to_lines
 from failsim.strategies import Schedule, runs, scenarios, schedules
 from tests import sizes
 from tests.library import ROOT, scenario

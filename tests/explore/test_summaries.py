@@ -9,10 +9,10 @@ import pytest
 
 import failsim
 from failsim.cli import main
-from failsim.explore.record import NAME
+from failsim.explore.sampling.journal import NAME
+from failsim.report.failure_text import facts, golden
 from failsim.report.markdown import markdown
 from failsim.report.regions import words
-from failsim.report.story import facts, golden
 from tests.library import ROOT, scenario
 
 RACE, OFFLINE, SAFE = (

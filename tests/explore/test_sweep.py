@@ -21,9 +21,9 @@ import pytest
 import failsim
 from failsim.cli import main
 from failsim.explore import sweep as module
-from failsim.explore.executors import processes
-from failsim.explore.record import NAME, RecordError
-from failsim.history.lines import to_lines
+from failsim.explore.runs.executors import processes
+from failsim.explore.sampling.journal import NAME, RecordError
+from failsim.history.jsonl import to_lines
 from tests import sizes
 from tests.library import ROOT, scenario
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from failsim.explore.outcome import Work
+from failsim.explore.runs.outcome import Work
 from tests.explore.throughput import cost, main, offline_edit
 
 

@@ -9,9 +9,9 @@ import pytest
 import failsim
 from failsim.driver.run import RunError
 from failsim.explore.check import check
-from failsim.explore.record import RecordError
-from failsim.explore.search import USUAL, Reduction
-from failsim.explore.votes import may_be_drawn
+from failsim.explore.checker.search import USUAL, Reduction
+from failsim.explore.checker.vote_reduction import may_be_drawn
+from failsim.explore.sampling.journal import RecordError
 from failsim.history import events
 from failsim.scenario.model import Scenario
 from tests import sizes
@@ -84,7 +84,7 @@ def test_what_is_left_out_shows_nothing_new() -> None:
             continue
         document["cluster"]["quorum"] = {"model": "NodeMajority"}
         try:
-            found = failsim.loads(failsim.scenario.written.write(document))
+            found = failsim.loads(failsim.syntax.yaml_writer.write(document))
             least, most = (check(found, at_most=60, reductions=each) for each in (USUAL, USUAL - {Reduction.TIES}))
         except (failsim.ScenarioError, RunError):
             continue

@@ -7,7 +7,7 @@ from itertools import product
 from hypothesis import given
 from hypothesis import strategies as st
 
-from failsim.explore.zone import Zone
+from failsim.explore.checker.zone import Zone
 
 RANGE = st.tuples(st.integers(0, 4), st.integers(0, 4))
 CONSTRAINT = st.tuples(st.integers(0, 3), st.integers(0, 3), st.integers(-5, 5))

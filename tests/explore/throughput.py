@@ -26,7 +26,7 @@ import simpy
 
 import failsim
 from failsim.cluster.profile import Window
-from failsim.explore.executors import cores, processes
+from failsim.explore.runs.executors import cores, processes
 from failsim.scenario.model import After, Scenario
 from failsim.simulated.run import run
 from tests.library import scenario

@@ -10,7 +10,7 @@ import json
 import random
 
 import failsim
-from failsim.scenario.command_text import CommandError, Files, Names, parse_command
+from failsim.commands.parse import CommandError, Files, Names, parse_command
 from tests import sizes
 from tests.scenario.language import BASE, ROWS
 from tests.scenario.test_language import step

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import failsim
-from failsim.history.verdict import Cause
+from failsim.history.fates import Cause
 from failsim.judge.verdict import WriteVerdict
 
 CLUSTER = r"""scenario: A cause

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import failsim
-from failsim.history.verdict import AnomalyKind, Fate
+from failsim.history.fates import AnomalyKind, Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
 
 AGENT = r"HKLM\SYSTEM\CurrentControlSet\Services\Agent"

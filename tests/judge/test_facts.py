@@ -5,10 +5,10 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 import failsim
-from failsim.explore.token import pack, unpack
+from failsim.explore.runs.token import pack, unpack
 from failsim.history import events
 from failsim.history.facts import facts_digest
-from failsim.history.lines import digest
+from failsim.history.jsonl import digest
 from tests.library import ROOT, scenario
 
 

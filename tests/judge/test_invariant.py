@@ -8,7 +8,7 @@ import pytest
 
 import failsim
 from failsim.history.account import Location
-from failsim.history.lines import from_lines, to_lines
+from failsim.history.jsonl import from_lines, to_lines
 from failsim.judge.expectations import Subject
 from failsim.judge.result import decide, exit_code
 from failsim.judge.verdict import Verdict

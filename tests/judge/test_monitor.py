@@ -14,10 +14,10 @@ import pytest
 
 import failsim
 from failsim.cluster.profile import Profile
-from failsim.judge.alike import Ahead, key
 from failsim.judge.anomalies import anomalies
 from failsim.judge.fate import judge
 from failsim.judge.monitor import Monitor, watched
+from failsim.judge.state_key import Ahead, key
 from failsim.simulated.run import begun
 from tests.reference.timeline import S, Timeline, generate, to_yaml
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import io
 
 import failsim
-from failsim.report.story import facts, golden
+from failsim.report.failure_text import facts, golden
 from failsim.report.terminal import console, timeline
 
 CLUSTER = r"""scenario: A service with two keys

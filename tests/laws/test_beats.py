@@ -9,7 +9,7 @@ import simpy
 
 import failsim
 from failsim.history import events
-from failsim.history.lines import to_lines
+from failsim.history.jsonl import to_lines
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
 from tests import sizes

@@ -14,7 +14,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.votes import Model, adjusted, configured
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.history.lines import to_lines
+from failsim.history.jsonl import to_lines
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
 from tests import sizes

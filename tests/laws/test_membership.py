@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 import failsim
 from failsim.cluster.regroup import Hearing, pruned_to, sides
 from failsim.history import events
-from failsim.history.lines import to_lines
+from failsim.history.jsonl import to_lines
 from failsim.simulated.run import run
 from tests import sizes
 from tests.laws.membership import in_the_end, objections, timeline, two_views

@@ -17,12 +17,12 @@ from hypothesis import strategies as st
 import failsim
 from failsim.checkpoint.engine import NOT_QUARANTINED
 from failsim.checkpoint.policy import Policy, reconcile
+from failsim.commands.parse import Files, Names, parse_command
 from failsim.history import events
 from failsim.history.ledger import Ledger
 from failsim.judge.verdict import Verdict
 from failsim.registry import EMPTY, Change, ChangeKind, KeyPath, KeyTree, Value, apply, apply_reg, entries_of, physical
 from failsim.registry.reg_text import RegFile
-from failsim.scenario.command_text import Files, Names, parse_command
 from failsim.scenario.model import After, At, Do, Scenario, Step
 from tests import sizes
 from tests.library import NAMES, scenario

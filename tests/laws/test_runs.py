@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 import failsim
+from failsim.history.jsonl import digest, from_lines, to_lines
 from failsim.history.ledger import HistoryError
-from failsim.history.lines import digest, from_lines, to_lines
 from failsim.judge.verdict import Verdict
 from failsim.simulated.run import begun
 from tests.library import NAMES, ROOT, scenario
@@ -68,7 +68,7 @@ def test_a_history_that_contradicts_itself_is_refused() -> None:
 def _digests(hash_seed: str, folder: Path) -> str:
     script = (
         "import sys; sys.path.insert(0, sys.argv[1])\n"
-        "import failsim\nfrom failsim.history.lines import digest\nfrom pathlib import Path\n"
+        "import failsim\nfrom failsim.history.jsonl import digest\nfrom pathlib import Path\n"
         "for path in sorted(Path(sys.argv[1], 'scenarios').glob('*.yaml')):\n"
         "    s = failsim.loads(path.read_bytes(), folder=path.parent)\n"
         "    print(path.stem, digest(failsim.run(s).history), digest(failsim.run(s, seed=5).history))\n"

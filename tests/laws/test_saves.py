@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 import failsim
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.history.verdict import Cause, Fate
+from failsim.history.fates import Cause, Fate
 from failsim.registry import EMPTY, KeyPath, Registry, Win32, physical
 from tests import sizes
 from tests.reference.timeline import generate, to_yaml

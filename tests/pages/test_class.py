@@ -4,9 +4,9 @@ import pytest
 
 import failsim
 from failsim.cli import main
-from failsim.judge.telling import clock
+from failsim.judge.wording import clock
 from failsim.report.page import comparison, page
-from failsim.report.page.places import registries
+from failsim.report.page.registries import registries
 from tests.library import scenario
 from tests.pages.conftest import PAINTED
 

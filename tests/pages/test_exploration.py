@@ -10,7 +10,7 @@ from playwright.sync_api import Locator, Page, expect
 
 import failsim
 from failsim.explore.sweep import sweep
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.report.page import exploration
 from failsim.report.page.exploration import explored
 from tests.library import scenario

@@ -12,7 +12,7 @@ import failsim
 from failsim.judge.verdict import Verdict
 from failsim.report.folder import Form, files, write
 from failsim.report.page import index
-from failsim.report.page.legible import legible
+from failsim.report.page.escaping import legible
 from tests.library import ROOT, scenario
 from tests.pages.conftest import Opened
 from tests.pages.test_strangers import hostile

@@ -9,7 +9,7 @@ from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Page, expect
 
 import failsim
-from failsim.history.lines import to_lines
+from failsim.history.jsonl import to_lines
 from failsim.judge.verdict import Verdict
 from failsim.report.page import page
 from failsim.report.page.lanes import lanes

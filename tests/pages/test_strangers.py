@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 import failsim
 from failsim.judge.verdict import Verdict
 from failsim.report.page import comparison, page
-from failsim.report.page.legible import legible
+from failsim.report.page.escaping import legible
 from tests.pages.conftest import Opened
 
 SCRIPT = "</script><script>alert(1)</script><!--<script>"

@@ -105,5 +105,5 @@ def test_typed_programs_still_check(tmp_path):
     status, out, _ = python(tmp_path, "-m", "mypy", "--strict", "program.py")
     told = [line.split(": ", 2)[1:] for line in out.splitlines()[:-1]]
     assert [kind for kind, _ in told] == ["note", "error"], out
-    assert "failsim.history.verdict.Fate" in told[0][1]
+    assert "failsim.history.fates.Fate" in told[0][1]
     assert status == 1

@@ -14,8 +14,8 @@ from functools import partial
 
 import failsim
 from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan
+from failsim.commands.requests import Command, SetValue, Shell, Target
 from failsim.registry import KeyPath, KeyTree, Value
-from failsim.scenario.command import Command, SetValue, Shell, Target
 from failsim.scenario.model import At, Do, Scenario, Step
 from failsim.simulated.run import begun, run
 from tests.explore.throughput import bare_simpy

@@ -14,8 +14,8 @@ from collections.abc import Iterator
 
 from failsim.cluster.application import Between, Need
 from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan, ResourceType
+from failsim.commands.requests import Command, GroupVerb, OnGroup, SetValue, Shell, Target
 from failsim.registry import KeyPath, KeyTree, Value
-from failsim.scenario.command import Command, GroupVerb, OnGroup, SetValue, Shell, Target
 from failsim.scenario.model import App, At, Do, Fault, FaultKind, Scenario, Step
 
 SECOND = 1_000_000

@@ -6,7 +6,7 @@ whole run, which makes it early or late in its windows and decides its ties, and
 fuzzers do: runs that showed two events one after the other as no run had are kept, and changed here and there.
 
 The first two are functions of scenario and seed. A campaign is not: what it draws next depends on all that it has seen.
-PCT's other half, change points at the steps of a run, is `failsim.explore.guided`.
+PCT's other half, change points at the steps of a run, is `failsim.explore.runs.guided`.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from collections.abc import Mapping
 from hashlib import blake2b
 from itertools import pairwise
 
-from failsim.driver.choices import Seeded, Source
+from failsim.driver.core.choices import Seeded, Source
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.scenario.model import Scenario

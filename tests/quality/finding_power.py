@@ -26,13 +26,13 @@ import msgspec
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 
-from failsim.driver.choices import Pinned, Seeded, Source
-from failsim.explore.executors import cores, processes
-from failsim.explore.guided import guided
-from failsim.explore.outcome import Outcome, outcome
-from failsim.explore.replay import tell
-from failsim.explore.schedules import Work
-from failsim.explore.search import Leaf
+from failsim.driver.core.choices import Pinned, Seeded, Source
+from failsim.explore.checker.search import Leaf
+from failsim.explore.checker.strategy import Work
+from failsim.explore.runs.executors import cores, processes
+from failsim.explore.runs.guided import guided
+from failsim.explore.runs.outcome import Outcome, outcome
+from failsim.explore.runs.rerun import tell
 from failsim.history.events import AnyEvent
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
@@ -346,7 +346,7 @@ runs counts as having needed them all.
 
 {deciding}
 
-`uniform` is `failsim sweep`, `guided` is `failsim sweep --guided` (`sim/failsim/explore/guided.py`): times that lie
+`uniform` is `failsim sweep`, `guided` is `failsim sweep --guided` (`sim/failsim/explore/runs/guided.py`): times that lie
 near one another. `priorities` are those of PCT, `swarm` leaves out half of what is open, `coverage` changes runs that
 showed something new (in one campaign, so that later starts know what earlier ones have found, which flatters it).
 These three are in `tests/quality/candidates.py` and nowhere else, so that this table can be made again.

@@ -16,13 +16,13 @@ import pytest
 
 import failsim
 from failsim.cluster.profile import Profile
+from failsim.commands.parse import Files, Names, parse_command
 from failsim.history import events
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.judge import advice
-from failsim.judge.reading import COMING
-from failsim.judge.retyped import edit_command, typed
+from failsim.judge.history_index import COMING
+from failsim.judge.registry_commands import edit_command, typed
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.scenario.command_text import Files, Names, parse_command
 from failsim.scenario.model import After, Do, Scenario, Step
 from tests import sizes
 from tests.library import NAMES, scenario

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from failsim.driver import world
-from failsim.history.lines import to_lines
+from failsim.driver.core import world
+from failsim.history.jsonl import to_lines
 from failsim.simulated.run import begun, run
 from tests.quality import benchmarks
 from tests.quality.busy import busy, restless

@@ -18,8 +18,9 @@ from failsim.checkpoint.files import DatabaseFile, LogFile, LogRecord, read_file
 from failsim.checkpoint.store import Tenure, aside_name, put
 from failsim.cluster import effects, global_update, quorum_log
 from failsim.cluster.global_update import CompleteUpdate, Copy, GlobalUpdate, reach
-from failsim.driver import database_disk, interpreter, joining, updates
-from failsim.driver.world import World
+from failsim.driver import interpreter
+from failsim.driver.core.world import World
+from failsim.driver.handlers import database_disk, joining, updates
 from failsim.history.ledger import HistoryError
 from failsim.simulated.run import begun, run
 from tests.laws import test_database as laws

@@ -17,13 +17,14 @@ from failsim.checkpoint.effects import Op
 from failsim.cluster import conditions, effects, membership, network, quorum, regroup, state
 from failsim.cluster.conditions import Gone, MayJoin, Unrenewed
 from failsim.cluster.membership import GoOn
+from failsim.cluster.reconfiguration import EvictNode
 from failsim.cluster.regroup import Side, hearing, sides
-from failsim.cluster.setup import EvictNode
 from failsim.cluster.state import Cluster, with_view
-from failsim.driver import images, interpreter
-from failsim.driver import membership_effects as driver
-from failsim.driver.flights import Running
-from failsim.driver.world import World
+from failsim.driver import interpreter
+from failsim.driver.core.flights import Running
+from failsim.driver.core.world import World
+from failsim.driver.handlers import images
+from failsim.driver.handlers import membership as driver
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.simulated.run import begun

@@ -18,8 +18,8 @@ from failsim.cluster.application import Reads
 from failsim.cluster.conditions import Unwell
 from failsim.cluster.properties import NEVER, failback_window, failover_threshold, of_resource
 from failsim.cluster.state import Cluster
-from failsim.driver import node_registries, polls, processes
-from failsim.driver.world import World
+from failsim.driver.core.world import World
+from failsim.driver.handlers import node_registries, polls, processes
 from failsim.simulated.run import run
 from tests.library import NAMES
 from tests.quality.test_sabotage import red

@@ -20,8 +20,8 @@ from failsim.cluster.quorum import Quorum
 from failsim.cluster.reservation import Reservation
 from failsim.cluster.state import Cluster
 from failsim.cluster.votes import QuorumConfiguration, Votes, adjusted, configured
-from failsim.driver import images, updates
-from failsim.driver import membership_effects as carried
+from failsim.driver.handlers import images, updates
+from failsim.driver.handlers import membership as carried
 from tests import sizes
 from tests.laws import test_reservation, test_votes
 from tests.library import NAMES

@@ -59,13 +59,13 @@ def save_and_forget(checkpoint: Checkpoint, policy: Policy) -> Op[None]:
 
 
 def no_rearm(patch: pytest.MonkeyPatch) -> None:
-    from failsim.driver import images
+    from failsim.driver.handlers import images
 
     patch.setattr(images, "save_on_change", save_and_forget)
 
 
 def late_rearm(patch: pytest.MonkeyPatch) -> None:
-    from failsim.driver import images
+    from failsim.driver.handlers import images
 
     patch.setattr(images, "save_on_change", read_then_rearm)
 

@@ -7,7 +7,7 @@ schedule. Without (quiet) what is left is the busy part alone, and there the mea
 sleep and do nothing, while between two of our waits whole registries are saved.
 
 The largest share was the beats. Now whoever waits for one is asked when it rings, not once more after its instant, and
-one timer serves all beats of an interval in turn and is scheduled again for each (`failsim.simulated.rounds`): of
+one timer serves all beats of an interval in turn and is scheduled again for each (`failsim.simulated.beat_timer`): of
 hundreds, each would be found cold in memory, and to make a new one took a third of a beat.
 """
 

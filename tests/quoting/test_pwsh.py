@@ -11,14 +11,14 @@ from pathlib import Path
 from typing import Any
 
 from failsim.cluster.profile import Profile
+from failsim.commands import reg_exe
+from failsim.commands.arguments import Word, split
 from failsim.explore.owners import _guard
 from failsim.history import events
-from failsim.judge.tool import Tool
-from failsim.quoting import quote_powershell
+from failsim.judge.cluster_commands import Tool
 from failsim.registry import Value, as_typed, type_name
 from failsim.registry.values import Type
-from failsim.scenario import reg_exe
-from failsim.scenario.words import Word, split
+from failsim.syntax.quoting import quote_powershell
 from tests import sizes
 from tests.differential.pwsh import PWSH, require_pwsh
 from tests.quoting import cases

@@ -8,7 +8,7 @@ import pytest
 
 import failsim
 from failsim.history import events
-from failsim.judge.tool import Tool
+from failsim.judge.cluster_commands import Tool
 from failsim.registry import Value
 from failsim.registry.values import Type
 from tests import sizes

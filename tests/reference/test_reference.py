@@ -13,7 +13,7 @@ from itertools import chain
 import pytest
 
 import failsim
-from failsim.history.verdict import Cause, Fate
+from failsim.history.fates import Cause, Fate
 from tests import sizes
 from tests.reference.model import Answer, judge
 from tests.reference.timeline import (

@@ -20,11 +20,11 @@ mpl = pytest.importorskip("matplotlib")
 
 import failsim  # noqa: E402
 from failsim.history import events  # noqa: E402
+from failsim.history.fates import Fate  # noqa: E402
 from failsim.history.ledger import Ledger  # noqa: E402
-from failsim.history.verdict import Fate  # noqa: E402
 from failsim.judge.verdict import Verdict  # noqa: E402
 from failsim.report import figures  # noqa: E402
-from failsim.report.colours import COLOURS  # noqa: E402
+from failsim.report.colors import COLOURS  # noqa: E402
 from failsim.report.figures import Region  # noqa: E402
 from failsim.report.folder import MISSING  # noqa: E402
 from failsim.report.timeline import timeline  # noqa: E402

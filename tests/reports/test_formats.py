@@ -18,7 +18,7 @@ from markdown_it import MarkdownIt
 
 import failsim
 from failsim.history import events
-from failsim.history.lines import to_lines
+from failsim.history.jsonl import to_lines
 from failsim.history.schema import schema
 from failsim.judge.verdict import Verdict
 from failsim.report.junit import junit

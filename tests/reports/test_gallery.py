@@ -8,7 +8,7 @@ from importlib.util import find_spec
 import pytest
 
 from failsim.judge.verdict import Verdict
-from failsim.report.story import golden
+from failsim.report.failure_text import golden
 from tests import gallery
 from tests.library import NAMES
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 import pytest
 
 import failsim
-from failsim.scenario.binding import Argument, bind
-from failsim.scenario.cmdlets import FOLLOWED, cmdlet
-from failsim.scenario.command import Request
-from failsim.scenario.command_text import parse_command
-from failsim.scenario.words import Code, CommandError, Files, Names
-from failsim.shells.machine import Answer, End, Enter, Say
+from failsim.commands.arguments import Code, CommandError, Files, Names
+from failsim.commands.binding import Argument, bind
+from failsim.commands.cmdlet_specs import FOLLOWED, cmdlet
+from failsim.commands.parse import parse_command
+from failsim.commands.requests import Request
+from failsim.shells.environment import Surroundings
 from failsim.shells.powershell.script import script
-from failsim.shells.surroundings import Surroundings
+from failsim.shells.protocol import Answer, End, Enter, Say
 
 NAMES = Names(("NODE1", "NODE2"), ("Web",), ("Site", "Disk"), {"SiteSvc": "Site"})
 NO_FILES = Files(lambda _: None, lambda _: None)

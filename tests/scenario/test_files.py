@@ -8,8 +8,8 @@ import pytest
 
 from failsim import run
 from failsim.registry import KeyPath, KeyTree, NameMap, Value, write_hive, write_reg
-from failsim.scenario.document import ScenarioError
 from failsim.scenario.loader import loads
+from failsim.syntax.yaml_document import ScenarioError
 
 APP = KeyTree(NameMap.of([("Port", Value.dword(80))]))
 KEY = KeyPath.parse(r"SOFTWARE\Contoso\App")

@@ -5,9 +5,9 @@ import pickle
 import pytest
 
 import failsim
-from failsim.cli.ending import status
+from failsim.cli.exit_codes import status
 from failsim.history.events import PassedOver
-from failsim.scenario.prose.resembling import resemblance
+from failsim.tickets.misspelled_commands import resemblance
 from tests.scenario.test_tickets import CLUSTER, EDIT, found
 
 STOP, START = 'Stop-ClusterResource "License Server"', 'Start-ClusterResource "License Server"'

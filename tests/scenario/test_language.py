@@ -8,11 +8,11 @@ import re
 import pytest
 
 import failsim
+from failsim.commands import cluster_exe, cmdlets, reg_exe
+from failsim.commands.cmdlet_specs import FOLLOWED
+from failsim.commands.cmdlet_specs import PLAIN_ALIASES as ALIASES
 from failsim.history import events
-from failsim.scenario import cluster_exe, powershell, reg_exe
-from failsim.scenario.cmdlets import FOLLOWED
-from failsim.scenario.cmdlets import PLAIN_ALIASES as ALIASES
-from failsim.shells.line import shell_for
+from failsim.shells.lowering import shell_for
 from tests import sizes
 from tests.scenario.language import BASE, ROWS, Row
 
@@ -94,10 +94,10 @@ def test_every_documented_word_is_in_the_table() -> None:
     missing += [
         f"reg {verb}" for verb in reg_exe.UNMODELLED if not any(line.startswith(f"reg {verb} ") for line in lines)
     ]
-    for cmdlet in (*FOLLOWED, *powershell.UNMODELLED_CMDLETS):
+    for cmdlet in (*FOLLOWED, *cmdlets.UNMODELLED_CMDLETS):
         if not any(re.search(rf"(^|\| ){cmdlet.lower()}( |$)", line) for line in lines):
             missing.append(cmdlet)
-    for cmdlet, parameters in powershell.UNMODELLED.items():
+    for cmdlet, parameters in cmdlets.UNMODELLED.items():
         missing += [
             f"{cmdlet} -{each}"
             for each in parameters

@@ -14,8 +14,8 @@ from functools import cache
 import pytest
 
 import failsim
-from failsim.cli.ending import status
-from failsim.scenario.scripted import is_script, taken_for_talk
+from failsim.cli.exit_codes import status
+from failsim.procedure.load import is_script, taken_for_talk
 from tests.shells.procedures import PROCEDURES
 
 BRANCH = re.compile(r"^(?:If|Otherwise)\b.*:$", re.MULTILINE)

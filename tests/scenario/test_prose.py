@@ -4,12 +4,12 @@ import random
 
 import pytest
 
+from failsim.commands.arguments import Names
 from failsim.registry import KeyPath, KeyTree, Value
-from failsim.scenario.prose import reading
-from failsim.scenario.prose.commands import Claim, Instruction, Left
-from failsim.scenario.prose.naming import Thing
-from failsim.scenario.prose.places import OWNER
-from failsim.scenario.words import Names
+from failsim.tickets import reader
+from failsim.tickets.entities import Thing
+from failsim.tickets.items import Claim, Instruction, Left
+from failsim.tickets.node_mentions import OWNER
 
 NAMES = Names(("SQLN1", "SQLN2"), ("Print Group",), ("Spooler",))
 PORT = "reg add HKLM\\SOFTWARE\\Contoso /v Port /t REG_DWORD /d 8080 /f"
@@ -17,7 +17,7 @@ OFF, ON = "cluster res Spooler /offline", "cluster res Spooler /online"
 
 
 def read(*given):
-    found = reading.read(*given)
+    found = reader.read(*given)
     return found and found.steps
 
 

@@ -4,10 +4,10 @@ import shlex
 
 import pytest
 
-from failsim.scenario import harmless_cmdlets
-from failsim.scenario.side_effects import is_harmless, may_change
-from failsim.shells.machine import Note, PassOver
-from failsim.shells.powershell.cmdlets import CMDLETS
+from failsim.commands import harmless_cmdlets
+from failsim.commands.side_effects import is_harmless, may_change
+from failsim.shells.powershell.library.table import CMDLETS
+from failsim.shells.protocol import Note, PassOver
 from tests.shells.alone import Alone
 
 HARMLESS = """

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import failsim
-from failsim.cli.ending import status
+from failsim.cli.exit_codes import status
 
 CLUSTER = r"""scenario: A license server
 cluster:

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from failsim.scenario.document import compose
-from failsim.scenario.written import write
+from failsim.syntax.yaml_document import compose
+from failsim.syntax.yaml_writer import write
 from tests.library import FILES, NAMES, ROOT
 
 scalars = st.none() | st.booleans() | st.integers(-(10**6), 10**20) | st.text(max_size=30)

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from failsim.scenario.words import Names
+from failsim.commands.arguments import Names
 
 FILES = {file.stem: file for file in sorted(Path(__file__).parent.glob("*.tsv"))}
 HELD_OUT = {kind: [name for name in FILES if name.startswith(f"{kind}-")] for kind in ("exam", "sure")}

@@ -1,9 +1,9 @@
-"""Trains the classifier that tells commentary from actions in tickets (`failsim.scenario.prose.talk`).
+"""Trains the classifier that tells commentary from actions in tickets (`failsim.tickets.classifier`).
 
 It is trained on the `TRAINING` files alone, never on the held-out files or on the tickets of other tests.
 
 pip install -e .[learn]
-python -m tests.sentences.learn              # trains, and writes talk.json
+python -m tests.sentences.learn              # trains, and writes classifier.json
 python -m tests.sentences.learn --exam       # only prints the held-out error rates
 python -m tests.sentences.learn --groups     # also clusters the words again, with a model of about 90 MB
 """
@@ -21,12 +21,12 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from failsim.scenario.prose import talk
-from failsim.scenario.prose.reading import read
+from failsim.tickets import classifier
+from failsim.tickets.reader import read
 from tests.sentences import labelled
 from tests.sentences.labelled import HELD_OUT, TRAINING, rows
 
-LEARNT = Path(talk.__file__).with_name("talk.json")
+LEARNT = Path(classifier.__file__).with_name("classifier.json")
 
 RISK = 0.15
 """A sentence is talk only if less than this speaks against it: to take what counts for talk is the worse mistake."""
@@ -44,7 +44,7 @@ Row = tuple[list[str], bool]
 
 def words_of(row: labelled.Row) -> list[str]:
     """The words of a sentence, as the classifier gets them."""
-    return talk.words(row.text, row.names, talk.Commands(row.commands, row.commands))
+    return classifier.words(row.text, row.names, classifier.Commands(row.commands, row.commands))
 
 
 def grouped(seen: list[str]) -> dict[str, str]:
@@ -63,22 +63,22 @@ def grouped(seen: list[str]) -> dict[str, str]:
     }
 
 
-def learnt(rows: list[Row], groups: Any) -> talk.Learnt:
+def learnt(rows: list[Row], groups: Any) -> classifier.Learnt:
     """The weight of each feature, by logistic regression."""
     from sklearn.feature_extraction import DictVectorizer
     from sklearn.linear_model import LogisticRegression
 
-    often = Counter(feature for words, _ in rows for feature in set(talk.features(words, groups)))
+    often = Counter(feature for words, _ in rows for feature in set(classifier.features(words, groups)))
     vectors = DictVectorizer()
     table = vectors.fit_transform(
-        [{each: 1 for each in sorted(set(talk.features(words, groups))) if often[each] > 1} for words, _ in rows]
+        [{each: 1 for each in sorted(set(classifier.features(words, groups))) if often[each] > 1} for words, _ in rows]
     )
     model = LogisticRegression(C=0.5, max_iter=5000).fit(table, [counts for _, counts in rows])
     weights = {"": round(SCALE * (model.intercept_[0] - math.log(RISK / (1 - RISK))))}
     for feature, weight in zip(vectors.get_feature_names_out(), model.coef_[0], strict=True):
         if abs(weight) >= LEAST:
             weights[feature] = round(SCALE * weight)
-    return talk.Learnt(dict(sorted(groups.items())), dict(sorted(weights.items())))
+    return classifier.Learnt(dict(sorted(groups.items())), dict(sorted(weights.items())))
 
 
 class Errors(NamedTuple):
@@ -92,7 +92,7 @@ class Errors(NamedTuple):
 
 def errors(names: Iterable[str]) -> Errors:
     """The errors of the classifier alone on held-out files."""
-    return _errors(names, lambda row: talk.speaks_for_talk(words_of(row), talk.learnt()))
+    return _errors(names, lambda row: classifier.speaks_for_talk(words_of(row), classifier.learnt()))
 
 
 def errors_in_tickets(names: Iterable[str]) -> Errors:
@@ -128,9 +128,9 @@ def main() -> None:
     if not given.exam:
         learn = [(words_of(row), row.counts) for name in TRAINING for row in rows(name)]
         seen = {word for words, _ in learn for word in words}
-        found = learnt(learn, grouped(sorted(seen)) if given.groups else talk.learnt().groups)
+        found = learnt(learn, grouped(sorted(seen)) if given.groups else classifier.learnt().groups)
         LEARNT.write_bytes(msgspec.json.format(msgspec.json.encode(found), indent=0) + b"\n")
-        talk.learnt.cache_clear()
+        classifier.learnt.cache_clear()
         print(f"{len(learn):,} sentences, {len(found.weights):,} weights")
     for kind, names in HELD_OUT.items():
         for how, measure in (("classifier alone", errors), ("with the rules", errors_in_tickets)):

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import Any
 
-from failsim.driver.edits import outcome
-from failsim.driver.things import keys_of
+from failsim.commands.arguments import Names
+from failsim.commands.requests import RegistryRequest
+from failsim.driver.execution.cmdlet_objects import keys_of
+from failsim.driver.execution.edits import outcome
 from failsim.history.events import Change
 from failsim.registry import KeyPath, KeyTree, Type, Value
-from failsim.scenario.command import RegistryRequest
-from failsim.scenario.words import Names
-from failsim.shells.machine import Answer, Clock, End, Enter, Look
-from failsim.shells.powershell import values
+from failsim.shells.environment import Surroundings
+from failsim.shells.powershell.runtime import values
 from failsim.shells.powershell.script import script
-from failsim.shells.surroundings import Surroundings
+from failsim.shells.protocol import Answer, Clock, End, Enter, Look
 
 KEY = KeyPath.parse("SOFTWARE\\Contoso\\T")
 START = {"": {"Name": ["String", "hello"], "Port": ["DWord", 80]}, "\\Sub": {"In": ["DWord", 1]}}

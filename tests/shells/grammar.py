@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from failsim.shells.powershell.reading import read
+from failsim.syntax.powershell.parser import read
 
 _OPERATORS = {"+": "plus", "-": "minus", "*": "multiply", "/": "divide", "%": "rem", "f": "format", "..": "dotdot"}
 _ASSIGNED = {

@@ -7,9 +7,9 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.history.account import STOPPED, Location
-from failsim.history.lines import digest
+from failsim.history.jsonl import digest
 from failsim.shells.accounting import marked_lines
-from failsim.shells.powershell import closing, running
+from failsim.shells.powershell.vm import account, interpreter
 
 KEY = "SOFTWARE\\Contoso\\S"
 CLUSTER = failsim.loads(
@@ -147,7 +147,7 @@ def test_a_guess_may_lead_to_a_change(text):
 
 
 def test_a_script_that_exceeds_a_limit_is_inconclusive(monkeypatch):
-    monkeypatch.setattr(running, "MOST_ASKS", 20)
+    monkeypatch.setattr(interpreter, "MOST_ASKS", 20)
     assert run("EDIT\n$i = 0; while ($true) { $i++; Start-Sleep 1 }").passed is None
 
 
@@ -250,7 +250,7 @@ def test_the_account_is_not_in_the_history(monkeypatch):
     verdict = run(text)
     assert verdict.unresolved
     assert verdict.not_reached
-    monkeypatch.setattr(closing, "entries", lambda _: [])
+    monkeypatch.setattr(account, "entries", lambda _: [])
     assert digest(run(text).history) == digest(verdict.history)
 
 

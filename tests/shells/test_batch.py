@@ -8,11 +8,11 @@ import pytest
 from msgspec.structs import replace
 
 import failsim
+from failsim.commands.arguments import Names
 from failsim.history import events
 from failsim.scenario.model import Script, Step
-from failsim.scenario.words import Names
-from failsim.shells.batch.running import Batch
-from failsim.shells.surroundings import Surroundings
+from failsim.shells.batch.interpreter import Batch
+from failsim.shells.environment import Surroundings
 
 CASES = [json.loads(line) for line in Path(__file__).with_name("batch.jsonl").read_text("utf-8").splitlines()]
 KEY = "HKLM\\SOFTWARE\\Contoso\\T"

@@ -6,15 +6,15 @@ import pytest
 from msgspec.structs import replace
 
 import failsim
+from failsim.commands.arguments import Names
 from failsim.history.account import Location
 from failsim.scenario.model import Script, Step
-from failsim.scenario.words import Names
-from failsim.shells.batch import commands, loops, programs
-from failsim.shells.batch.running import Batch
+from failsim.shells.batch import builtins, loops, programs
+from failsim.shells.batch.interpreter import Batch
 from failsim.shells.batch.state import Shell
+from failsim.shells.environment import Surroundings
 from failsim.shells.inputs import Inputs
-from failsim.shells.machine import Answer, End, Enter, Note, PassOver, Pause
-from failsim.shells.surroundings import Surroundings
+from failsim.shells.protocol import Answer, End, Enter, Note, PassOver, Pause
 from tests.shells.test_batch import CLUSTER, KEY
 
 EDIT = f"reg add {KEY} /v Port /t REG_DWORD /d 1 /f"
@@ -96,10 +96,10 @@ def _nothing(*_, **__):
 @pytest.mark.parametrize(
     ("owner", "name"),
     [
-        *((commands, "decide"), (loops, "begin"), (loops, "over_text"), (programs, "_known")),
+        *((builtins, "decide"), (loops, "begin"), (loops, "over_text"), (programs, "_known")),
         *((Batch, "_count"), (Batch, "_in_turn"), (Batch, "_pipe_on"), (Batch, "_read")),
         *((Shell, "each"), (Shell, "collect"), (Shell, "start"), (Shell, "call")),
-        *((commands.INNER, "goto"), (commands.INNER, "call"), (programs.STARTERS, "psexec")),
+        *((builtins.INNER, "goto"), (builtins.INNER, "call"), (programs.STARTERS, "psexec")),
     ],
     ids=lambda part: part if isinstance(part, str) else "",
 )

@@ -5,7 +5,7 @@ import json
 import pytest
 
 import failsim
-from failsim.shells.powershell.doubt import Survey
+from failsim.shells.powershell.library.skipped import Survey
 from tests.shells.test_accounting import port, run
 
 TABLE = "$edit = @{ Path = 'KEY'; Name = 'Port'; Value = 7 }\n"

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from failsim.shells.machine import PassOver
-from failsim.shells.powershell.values import Unclear, text_of
-from failsim.shells.surroundings import SyntaxProblem
+from failsim.shells.environment import SyntaxProblem
+from failsim.shells.powershell.runtime.values import Unclear, text_of
+from failsim.shells.protocol import PassOver
 from tests.shells.alone import Alone
 
 FILES = {

@@ -5,7 +5,7 @@ import json
 import pytest
 
 import failsim
-from failsim.cli.ending import status
+from failsim.cli.exit_codes import status
 
 KEY = "SOFTWARE\\Contoso\\S"
 GROUPS = {"Print": {"preferred_owners": ["NODE1"], "resources": {"Spooler": {"checkpoints": [KEY]}}}}

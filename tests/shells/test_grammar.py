@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from failsim.shells.powershell.reading import read
-from failsim.shells.surroundings import SyntaxProblem
+from failsim.shells.environment import SyntaxProblem
+from failsim.syntax.powershell.parser import read
 from tests.shells.grammar import seen
 from tests.shells.procedures import PROCEDURES
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import failsim
-from failsim.cli.ending import status
+from failsim.cli.exit_codes import status
 from tests.scenario.test_tickets import CLUSTER
 
 SHORT = {

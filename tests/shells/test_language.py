@@ -5,8 +5,8 @@ import json
 import pytest
 
 import failsim
-from failsim.shells.powershell.compiling import Compiler
-from failsim.shells.powershell.reading import read
+from failsim.shells.powershell.runtime.compiler import Compiler
+from failsim.syntax.powershell.parser import read
 from tests.shells.test_doubt import CLUSTER, EDIT
 
 VALID = [

@@ -6,11 +6,11 @@ import sys
 import pytest
 
 import failsim
-from failsim import patterns
-from failsim.cli.ending import status
-from failsim.explore import executors
-from failsim.scenario.document import ScenarioError
-from failsim.scenario.prose import limits
+from failsim.cli.exit_codes import status
+from failsim.explore.runs import executors
+from failsim.shells import safe_patterns
+from failsim.syntax.yaml_document import ScenarioError
+from failsim.tickets import limits
 
 KEY = "SOFTWARE\\Contoso\\S"
 CLUSTER = {
@@ -34,7 +34,7 @@ def reasons(verdict) -> str:
 
 @pytest.fixture
 def few_steps(monkeypatch):
-    monkeypatch.setattr(patterns, "MOST_STEPS", 500)
+    monkeypatch.setattr(safe_patterns, "MOST_STEPS", 500)
 
 
 @pytest.mark.usefixtures("few_steps")

@@ -8,12 +8,12 @@ import pytest
 from msgspec.structs import replace
 
 import failsim as sim
+from failsim.commands.requests import Command, OnResource, ResourceVerb, SetValue, Shell, Target
 from failsim.history import events
 from failsim.registry import KeyPath, Value
-from failsim.scenario.command import Command, OnResource, ResourceVerb, SetValue, Shell, Target
 from failsim.scenario.model import Script, Step
-from failsim.shells import starting
-from failsim.shells.machine import Answer, Clock, End, Enter, Look, PassOver, Pause, Say
+from failsim.shells import launch
+from failsim.shells.protocol import Answer, Clock, End, Enter, Look, PassOver, Pause, Say
 from failsim.shells.reasons import MARK_HARMLESS
 
 
@@ -23,7 +23,7 @@ def shells():
     with pytest.MonkeyPatch.context() as patch:
         for kind in (Patient, Passer):
             name = kind.__name__.lower()
-            patch.setitem(starting.SHELLS, name, name)
+            patch.setitem(launch.SHELLS, name, name)
             patch.setitem(sys.modules, name, SimpleNamespace(script=lambda text, found, kind=kind: kind()))
         yield
 

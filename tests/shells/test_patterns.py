@@ -6,8 +6,8 @@ import re
 
 import pytest
 
-from failsim import patterns
-from failsim.patterns import PatternLimitError, compiled
+from failsim.shells import safe_patterns
+from failsim.shells.safe_patterns import PatternLimitError, compiled
 from tests import sizes
 
 ATOMS = ("a", "b", "ab", ".", "[ab]", r"\w", "A", r"\1", "(?(1)a|b)")
@@ -36,7 +36,7 @@ def test_the_counted_search_finds_the_same_matches_as_re():
         pattern = draw.choice(("{}", "{}", "([ab]+)?{}" + draw.choice(ATOMS[-2:]))).format(expression(draw))
         text = "".join(draw.choices("aab ", k=draw.randint(0, 7)))
         try:
-            counted = list(patterns._Search(compiled(pattern), text).starts())
+            counted = list(safe_patterns._Search(compiled(pattern), text).starts())
         except PatternLimitError:  # some nested repetitions are that costly even on seven characters
             stopped += 1
             continue
@@ -48,18 +48,20 @@ def test_the_counted_search_finds_the_same_matches_as_re():
 @pytest.mark.parametrize("pattern", ["a*b", "a*?b", "a{64}b", "a{2,65}?b$", "^a{0,64}", "a+$"])
 def test_runs_end_in_the_right_place_at_the_edges_of_blocks(pattern, length):
     text = "a" * length + "b" + "a" * length
-    assert list(patterns._Search(compiled(pattern), text).starts()) == [m.start() for m in re.finditer(pattern, text)]
+    assert list(safe_patterns._Search(compiled(pattern), text).starts()) == [
+        m.start() for m in re.finditer(pattern, text)
+    ]
 
 
 def test_wildcards_match_as_in_fnmatch():
     for seed in range(sizes.PATTERNS):
         draw = random.Random(seed)
         pattern, text = ("".join(draw.choices(chars, k=draw.randint(0, 6))) for chars in ("ab**?", "ab"))
-        assert bool(re.fullmatch(patterns.simple_wildcard(pattern), text)) == fnmatch.fnmatchcase(text, pattern)
+        assert bool(re.fullmatch(safe_patterns.simple_wildcard(pattern), text)) == fnmatch.fnmatchcase(text, pattern)
 
 
 def steps(pattern: str, text: str) -> int:
-    search = patterns._Search(compiled(pattern), text)
+    search = safe_patterns._Search(compiled(pattern), text)
     list(search.starts())
     return search.steps
 
@@ -69,11 +71,11 @@ def steps(pattern: str, text: str) -> int:
 )
 def test_an_ordinary_pattern_stays_within_the_allowance_for_each_character(pattern):
     text = "Port = 8080, Site = <Bonn>\n" * 40
-    assert steps(pattern, text) < patterns.STEPS_PER_CHARACTER * len(text)
+    assert steps(pattern, text) < safe_patterns.STEPS_PER_CHARACTER * len(text)
 
 
 def test_a_wildcard_does_not_backtrack():
-    assert steps("^" + patterns.simple_wildcard("*a" * 20 + "*b") + "$", "a" * 60) < 200
+    assert steps("^" + safe_patterns.simple_wildcard("*a" * 20 + "*b") + "$", "a" * 60) < 200
 
 
 @pytest.mark.parametrize(
@@ -81,7 +83,7 @@ def test_a_wildcard_does_not_backtrack():
 )
 @pytest.mark.parametrize("method", ["search", "fullmatch", "finditer"])
 def test_a_backtracking_pattern_stops_at_the_limit(pattern, method, monkeypatch):
-    monkeypatch.setattr(patterns, "MOST_STEPS", 500)
+    monkeypatch.setattr(safe_patterns, "MOST_STEPS", 500)
     with pytest.raises(PatternLimitError, match="more than 805 steps"):
         getattr(compiled(pattern), method)("a" * 60 + "!")
 

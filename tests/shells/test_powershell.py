@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 import failsim
-from failsim.shells.machine import End
-from failsim.shells.powershell import running
-from failsim.shells.surroundings import SyntaxProblem
+from failsim.shells.environment import SyntaxProblem
+from failsim.shells.powershell.vm import interpreter
+from failsim.shells.protocol import End
 from tests import sizes
 from tests.shells.alone import KEY, START, Alone, tree_of
 
@@ -120,7 +120,7 @@ def test_a_garbled_script_ends_or_is_refused_at_a_place_in_it():
     ],
 )
 def test_a_script_that_never_ends_is_one_line(text, monkeypatch):
-    monkeypatch.setattr(running, "MOST_STEPS", 20_000)
+    monkeypatch.setattr(interpreter, "MOST_STEPS", 20_000)
     end = Alone(text).end
     assert "\n" not in end.why
     assert end.why or text.startswith("function")

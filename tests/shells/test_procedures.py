@@ -5,7 +5,7 @@ import re
 import pytest
 
 import failsim
-from failsim.cli.ending import status
+from failsim.cli.exit_codes import status
 from tests.shells.procedures import PROCEDURES
 
 FROM_BEST = ("kept", "superseded", "unprotected", "stranded", "lost", "rejected")

@@ -8,7 +8,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from failsim.history.verdict import Cause, Fate
+from failsim.history.fates import Cause, Fate
 from failsim.registry import KeyPath, KeyTree, Value, write_hive, write_reg
 from tests.library import ROOT
 

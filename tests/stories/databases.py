@@ -11,7 +11,7 @@ import msgspec
 import failsim
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.scenario.model import Scenario
 
 

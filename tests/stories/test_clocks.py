@@ -7,7 +7,7 @@ import pytest
 import failsim
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.history.lines import from_lines, to_lines
+from failsim.history.jsonl import from_lines, to_lines
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
 from tests.library import scenario

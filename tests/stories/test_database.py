@@ -7,7 +7,7 @@ import pytest
 
 import failsim
 from failsim.history import events
-from failsim.history.lines import from_lines, to_lines
+from failsim.history.jsonl import from_lines, to_lines
 from failsim.simulated.run import run
 from tests.stories.databases import PORT, STORIES, fates, told
 

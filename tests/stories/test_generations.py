@@ -7,7 +7,7 @@ import pytest
 import failsim
 from failsim.cluster.profile import Profile
 from failsim.history import events
-from failsim.history.lines import to_lines
+from failsim.history.jsonl import to_lines
 from failsim.simulated.run import run
 from tests import sizes
 from tests.library import NAMES, scenario

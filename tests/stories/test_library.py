@@ -9,7 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 import failsim
-from failsim.history.verdict import Cause, Fate
+from failsim.history.fates import Cause, Fate
 from tests.library import FILES, NAMES, ROOT, scenario
 
 

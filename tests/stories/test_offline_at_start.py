@@ -13,7 +13,7 @@ import pytest
 
 import failsim
 from failsim.history import events
-from failsim.history.lines import to_lines
+from failsim.history.jsonl import to_lines
 from tests.cli.test_command_line import called
 from tests.laws.test_beats import run as run_as
 

@@ -12,7 +12,7 @@ import pytest
 import failsim
 from failsim.cluster.plan import guid
 from failsim.history import events
-from failsim.history.lines import from_lines, to_lines
+from failsim.history.jsonl import from_lines, to_lines
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath, KeyTree, Value, write_hive
 from tests.scenario.language import BASE, OFF

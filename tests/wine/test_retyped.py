@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from failsim.history import events
-from failsim.judge.tool import Tool
+from failsim.judge.cluster_commands import Tool
 from failsim.live.wine import Agent, Ran
 from failsim.registry import KeyTree, Value
 from tests import sizes

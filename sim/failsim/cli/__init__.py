@@ -17,38 +17,38 @@ from types import ModuleType
 import click
 
 from failsim import __version__
-from failsim.cli.ending import Ending
+from failsim.cli.exit_codes import Ending
 
 GROUPS = {
     "Check a change": {
-        "runbook": ("rehearsing", "Check whether a script's registry changes survive a failover"),
+        "runbook": ("runbook", "Check whether a script's registry changes survive a failover"),
     },
     "Get started": {
-        "demo": ("demonstrating", "Show how a registry change gets lost, and how to keep it"),
+        "demo": ("demo", "Show how a registry change gets lost, and how to keep it"),
         "examples": ("examples", "List or copy the example scenarios and scripts"),
     },
     "Work with a real cluster": {
-        "collector": ("auditing", "Print a read-only PowerShell script that collects cluster data"),
-        "audit": ("auditing", "Find registry settings that the next failover will revert"),
-        "import": ("importing", "Convert collected cluster data to a scenario file"),
+        "collector": ("audit", "Print a read-only PowerShell script that collects cluster data"),
+        "audit": ("audit", "Find registry settings that the next failover will revert"),
+        "import": ("import_cluster", "Convert collected cluster data to a scenario file"),
         "hive": ("hive", "Show, compare and convert registry hives and .reg files"),
     },
     "Simulate a scenario (a YAML file with a cluster, steps and failures)": {
-        "run": ("running", "Run scenarios and show what happens to each registry change"),
-        "check": ("exploring", "Check a scenario against every possible timing"),
-        "sweep": ("exploring", "Run a scenario with many random timings and count the outcomes"),
-        "blame": ("exploring", "Find the smallest fix for each lost change"),
-        "replay": ("replaying", "Repeat a run exactly from its replay token"),
+        "run": ("run", "Run scenarios and show what happens to each registry change"),
+        "check": ("explore", "Check a scenario against every possible timing"),
+        "sweep": ("explore", "Run a scenario with many random timings and count the outcomes"),
+        "blame": ("explore", "Find the smallest fix for each lost change"),
+        "replay": ("replay", "Repeat a run exactly from its replay token"),
         "live": ("live", "Run a scenario with real processes and files (Linux only)"),
     },
     "Share results": {
-        "report": ("reporting", "Run scenarios and write HTML, Markdown, JUnit and other reports"),
-        "compare": ("reporting", "Show several runs side by side on a web page"),
+        "report": ("report", "Run scenarios and write HTML, Markdown, JUnit and other reports"),
+        "compare": ("report", "Show several runs side by side on a web page"),
     },
     "Reference": {
-        "fidelity": ("referring", "List which behavior Microsoft documents and which is assumed"),
-        "profile": ("referring", "Show the timeouts and defaults of each Windows Server version"),
-        "schema": ("referring", "Print the JSON Schema of scenario files or history files"),
+        "fidelity": ("reference", "List which behavior Microsoft documents and which is assumed"),
+        "profile": ("reference", "Show the timeouts and defaults of each Windows Server version"),
+        "schema": ("reference", "Print the JSON Schema of scenario files or history files"),
     },
 }
 """Each command's module and the first words of its help, by task, so that `--help` imports none of the modules."""

@@ -9,9 +9,9 @@ from pathlib import Path
 import click
 
 from failsim.cli import options
-from failsim.cli.ending import fail
+from failsim.cli.exit_codes import fail
 from failsim.report.terminal import console, printable, say
-from failsim.scenario.document import compose, nearest, quoted
+from failsim.syntax.yaml_document import compose, nearest, quoted
 
 _PACKAGE = Path(__file__).resolve().parent.parent
 _FOLDERS = (_PACKAGE / "data" / "scenarios", _PACKAGE.parent.parent / "scenarios")

@@ -7,10 +7,10 @@ from pathlib import Path
 
 import click
 
-from failsim.cli.ending import fail, note
+from failsim.cli.exit_codes import fail, note
 from failsim.cli.options import examples
 from failsim.cli.output import write
-from failsim.protection import protect
+from failsim.overwrite_guard import protect
 from failsim.registry import KeyPath
 from failsim.registry.files import FileError, RegistryFile, as_hive, as_reg, read_file, read_two, remarks_on
 from failsim.report.hive import show_difference, show_file

@@ -9,7 +9,7 @@ import click
 
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.ending import ending_with, fail, status_of
+from failsim.cli.exit_codes import ending_with, fail, status_of
 from failsim.cli.options import load, runs_of
 from failsim.cli.output import print_json, print_verdict, write_history
 from failsim.judge.verdict import Verdict

@@ -8,13 +8,13 @@ from contextlib import contextmanager
 import click
 
 from failsim.checkpoint.policy import Policy
-from failsim.cli.ending import fail, note
+from failsim.cli.exit_codes import fail, note
 from failsim.cluster.profile import Profile
 from failsim.driver.run import RunError
-from failsim.scenario.document import ScenarioError
 from failsim.scenario.loader import load as load_file
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import parse_time
+from failsim.syntax.yaml_document import ScenarioError
 
 POLICIES = tuple(each.value for each in Policy)
 PROFILES = tuple(each.value for each in Profile)

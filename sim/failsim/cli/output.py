@@ -13,12 +13,12 @@ from typing import Any, BinaryIO
 import click
 
 from failsim import api
-from failsim.cli.ending import fail, note
+from failsim.cli.exit_codes import fail, note
 from failsim.explore.check import Check
-from failsim.history.lines import to_lines
+from failsim.history.jsonl import to_lines
 from failsim.judge.verdict import Verdict
-from failsim.protection import check_output
-from failsim.report import folder, question
+from failsim.overwrite_guard import check_output
+from failsim.report import exercise, folder
 from failsim.report.checked import Checked, Failing
 from failsim.report.scenario_result import show
 from failsim.report.terminal import console
@@ -63,7 +63,7 @@ def as_checked(check: Check) -> Checked:
 
 def ask(verdict: Verdict) -> bool:
     """Put the question what becomes of the change; whether somebody is there who wants the answer."""
-    question.ask(verdict, console())
+    exercise.ask(verdict, console())
     if not (sys.stdin and sys.stdin.isatty() and sys.stdout.isatty()):
         return False
     click.prompt("Press Enter to see the answer.", default="", show_default=False, prompt_suffix="", hide_input=True)

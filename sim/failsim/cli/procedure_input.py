@@ -5,10 +5,10 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
-from failsim.cli.ending import fail
-from failsim.protection import protect
-from failsim.scenario.document import SIZE_LIMIT, ScenarioError, read_bytes
-from failsim.scenario.runbook import RUNBOOK_FILE
+from failsim.cli.exit_codes import fail
+from failsim.overwrite_guard import protect
+from failsim.procedure.line_by_line import RUNBOOK_FILE
+from failsim.syntax.yaml_document import SIZE_LIMIT, ScenarioError, read_bytes
 
 STDIN = "<stdin>"
 

@@ -1,7 +1,7 @@
 """The plan of a cluster: what its administrator set up.
 
 Plain frozen data. A scenario fills it, the cluster runs it, and the cluster's state holds the one that is in force;
-an administrator's command replaces it (`failsim.cluster.setup`).
+an administrator's command replaces it (`failsim.cluster.reconfiguration`).
 """
 
 from __future__ import annotations

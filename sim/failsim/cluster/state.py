@@ -162,7 +162,7 @@ class Cluster(msgspec.Struct, frozen=True):
     `share_gone`: nobody reaches the share that is the witness. `witness_online`: what the members know of the witness,
     `witness`: the votes that it was told of last, and `witness_revision` the last change of the cluster database.
 
-    `plan` is the one place where the cluster's setup stands: commands change it (`failsim.cluster.setup`).
+    `plan` is the one place where the cluster's setup stands: commands change it (`failsim.cluster.reconfiguration`).
     """
 
     plan: ClusterPlan

@@ -9,23 +9,21 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from failsim.driver import (
-    cluster_effects,
-    commands,
+from failsim.driver.core import world
+from failsim.driver.core.world import Interpreter, Landings, Notices, Performers
+from failsim.driver.execution import completion, scripts, steps
+from failsim.driver.handlers import (
+    cluster,
     database_disk,
-    engine_effects,
+    engine,
     images,
     joining,
-    membership_effects,
+    membership,
     node_registries,
     nodes,
     processes,
-    scripts,
-    steps,
     updates,
-    world,
 )
-from failsim.driver.world import Interpreter, Landings, Notices, Performers
 
 
 def _joined(*tables: Mapping[type, Any]) -> dict[type, Any]:
@@ -36,13 +34,13 @@ def _joined(*tables: Mapping[type, Any]) -> dict[type, Any]:
 
 PERFORMERS: Performers = _joined(
     world.PERFORMERS,
-    cluster_effects.PERFORMERS,
-    commands.PERFORMERS,
+    cluster.PERFORMERS,
+    completion.PERFORMERS,
     database_disk.PERFORMERS,
-    engine_effects.PERFORMERS,
+    engine.PERFORMERS,
     images.PERFORMERS,
     joining.PERFORMERS,
-    membership_effects.PERFORMERS,
+    membership.PERFORMERS,
     processes.PERFORMERS,
     node_registries.PERFORMERS,
     scripts.PERFORMERS,
@@ -50,9 +48,9 @@ PERFORMERS: Performers = _joined(
     updates.PERFORMERS,
 )
 LANDINGS: Landings = _joined(
-    cluster_effects.LANDINGS,
-    commands.LANDINGS,
-    engine_effects.LANDINGS,
+    cluster.LANDINGS,
+    completion.LANDINGS,
+    engine.LANDINGS,
     images.LANDINGS,
     joining.LANDINGS,
     processes.LANDINGS,

@@ -12,22 +12,22 @@ from failsim.cluster import database, state
 from failsim.cluster.membership import HearNode
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Span, Window
-from failsim.driver import database_disk, membership_effects, polls
-from failsim.driver.audit import settle
-from failsim.driver.choices import Choices, Pinned, Seeded, Source, quiet
-from failsim.driver.ground import Ground
+from failsim.driver.core.choices import Choices, Pinned, Seeded, Source, quiet
+from failsim.driver.core.ground import Ground
+from failsim.driver.core.running_script import Playing
+from failsim.driver.core.world import World
+from failsim.driver.execution.scripts import RunScript
+from failsim.driver.execution.steps import RunStep, TakeUp
+from failsim.driver.handlers import database_disk, membership, polls
 from failsim.driver.interpreter import INTERPRETER
-from failsim.driver.playing import Playing
-from failsim.driver.rest import at_rest
-from failsim.driver.scripts import RunScript
-from failsim.driver.steps import RunStep, TakeUp
-from failsim.driver.world import World
+from failsim.driver.quiescence import at_rest
+from failsim.driver.self_check import settle
 from failsim.history import events
 from failsim.history.events import FORMAT, AnyEvent
 from failsim.history.ledger import Ledger
 from failsim.registry import KeyTree, physical
 from failsim.scenario.model import After, App, At, Do, Fault, Scenario, Script, Step
-from failsim.shells.machine import Pause
+from failsim.shells.protocol import Pause
 
 QUIET = 60_000_000
 """Without `until` a run ends this long after its last step has completed, microseconds, and not before it is at rest.
@@ -193,7 +193,7 @@ def _form(world: World) -> None:
     for node in plan.nodes:
         world.begin_beats("heartbeat", node, node)
         world.start(HearNode(None, node), ())
-    membership_effects.begin(world)
+    membership.begin(world)
     for resource, planned in plan.resources.items():
         if planned.online:
             polls.poll(world, resource, ())

@@ -26,16 +26,16 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.generation import SECOND
 from failsim.cluster.profile import Window
-from failsim.explore.counterfactual import Case, Change, Repeated, Verified
-from failsim.explore.trial import baseline
+from failsim.explore.repair.counterfactual import Case, Change, Repeated, Verified
+from failsim.explore.repair.trial import baseline
 from failsim.history import events
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.judge.advice import GONE, needs_failed
-from failsim.judge.course import ONLINE
+from failsim.judge.cluster_commands import Tool
 from failsim.judge.machine_keys import is_machine_wide
-from failsim.judge.telling import clock
-from failsim.judge.tool import Tool
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import clock
+from failsim.judge.write_record import ONLINE
 from failsim.scenario.model import At, Do, Scenario
 
 AT_MOST = 600

@@ -17,31 +17,23 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
-from failsim.driver.choices import Pinned, quiet
-from failsim.driver.faults import parameters
+from failsim.driver.core.choices import Pinned, quiet
+from failsim.driver.handlers.faults import parameters
 from failsim.driver.run import RunError
-from failsim.explore import openings
-from failsim.explore.accounts import as_json, distinct, not_run
-from failsim.explore.departures import told
-from failsim.explore.explicit import pinned
-from failsim.explore.hopes import Belied, hopes_for
-from failsim.explore.openings import is_open, windows
-from failsim.explore.outcome import Outcome
-from failsim.explore.replay import token
-from failsim.explore.schedules import News, Part, Runs, Work, explore, explore_together, take_sole
-from failsim.explore.search import (
-    AT_MOST,
-    INTERRUPTED,
-    USUAL,
-    Progress,
-    Reduction,
-    left_over,
-    uncollected,
-)
-from failsim.explore.shortest import shortest
-from failsim.explore.tally import Found, Tally
+from failsim.explore.checker.assumptions import Belied, hopes_for
+from failsim.explore.checker.search import AT_MOST, INTERRUPTED, USUAL, Progress, Reduction, left_over, uncollected
+from failsim.explore.checker.shortest import shortest
+from failsim.explore.checker.strategy import News, Part, Runs, Work, explore, explore_together, take_sole
+from failsim.explore.checker.tally import Found, Tally
+from failsim.explore.runs import open_bounds
+from failsim.explore.runs.accounts import as_json, distinct, not_run
+from failsim.explore.runs.deviations import told
+from failsim.explore.runs.open_bounds import is_open, windows
+from failsim.explore.runs.outcome import Outcome
+from failsim.explore.runs.pinned_scenario import pinned
+from failsim.explore.runs.rerun import token
 from failsim.history.account import Entry
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.judge.result import decide
 from failsim.scenario.model import Do, May, Scenario
 from failsim.simulated.run import begun
@@ -316,7 +308,7 @@ def refuse_pins(work: Work) -> None:
     """
     scenario = work.scenario
     for name in scenario.choices:
-        if name.startswith(STATED) and not (is_open(scenario, name) or name in openings.faults(scenario)):
+        if name.startswith(STATED) and not (is_open(scenario, name) or name in open_bounds.faults(scenario)):
             raise RunError(f"choices: '{name}' does not vary in this scenario; remove it")
     late: set[str] = set()
     for others in (quiet, _slow) if scenario.may and scenario.choices else ():

@@ -18,18 +18,18 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster.generation import MINUTE
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
-from failsim.explore.replay import Told, tell
+from failsim.commands.requests import Command, GroupVerb, OnGroup, RegistryRequest, Shell
+from failsim.commands.side_effects import only_reads
+from failsim.explore.runs.rerun import Told, tell
 from failsim.history import events
 from failsim.history.expect import Invariant
-from failsim.history.verdict import Fate
-from failsim.judge.telling import MOVES
-from failsim.scenario.command import Command, GroupVerb, OnGroup, RegistryRequest, Shell
-from failsim.scenario.document import compose
+from failsim.history.fates import Fate
+from failsim.judge.wording import MOVES
 from failsim.scenario.loader import loads
 from failsim.scenario.model import Do, Fault, FaultKind, May, Scenario, Script
-from failsim.scenario.side_effects import only_reads
 from failsim.scenario.times import format_time
-from failsim.scenario.written import write
+from failsim.syntax.yaml_document import compose
+from failsim.syntax.yaml_writer import write
 
 RESTART = 5 * MINUTE
 """A node is gone for so long when it restarts, microseconds."""

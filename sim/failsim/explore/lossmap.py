@@ -18,13 +18,13 @@ from typing import Any
 from msgspec import Struct
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore import openings
-from failsim.explore.accounts import Accounts, as_json, distinct, not_run
-from failsim.explore.departures import axis
-from failsim.explore.outcome import Outcome, outcome
-from failsim.explore.region import Drawn
-from failsim.explore.search import AT_MOST, INTERRUPTED, Leaf, Progress, Search, left_over, uncollected
-from failsim.explore.zone import FAR, Zone
+from failsim.explore.checker.region import Drawn
+from failsim.explore.checker.search import AT_MOST, INTERRUPTED, Leaf, Progress, Search, left_over, uncollected
+from failsim.explore.checker.zone import FAR, Zone
+from failsim.explore.runs import open_bounds
+from failsim.explore.runs.accounts import Accounts, as_json, distinct, not_run
+from failsim.explore.runs.deviations import axis
+from failsim.explore.runs.outcome import Outcome, outcome
 from failsim.history.account import Entry
 from failsim.judge.result import decide
 from failsim.judge.verdict import Verdict
@@ -213,11 +213,11 @@ def loss_map(
 
     Nothing is left out, so that the parts leave no gaps. Ctrl-C ends it early, and what is drawn by then is told.
     """
-    names = [openings.named(scenario, window) for window in windows]
+    names = [open_bounds.named(scenario, window) for window in windows]
     if not 1 <= len(set(names)) == len(names) <= 2:
         raise MapError(f"a map needs one time range or two different ones, found {' and '.join(windows) or 'none'}")
     for name, window in zip(names, windows, strict=True):
-        if not openings.is_open(scenario, name):
+        if not open_bounds.is_open(scenario, name):
             raise MapError(_not_open(scenario, name, window, Search(scenario, policy=policy, until=until)))
     search = Search(scenario, policy=policy, until=until, reductions=frozenset())
     drawing = _Drawing(names)
@@ -260,7 +260,7 @@ def _draw(drawing: _Drawing, search: Search, at_most: int, progress: Progress | 
 
 def _not_open(scenario: Scenario, name: str, window: str, search: Search) -> str:
     """Why there is no map along what somebody named."""
-    if window in openings.told(scenario):
+    if window in open_bounds.told(scenario):
         drawn = (each.name for each in next(iter(search)).region.drawn.values())
         mine = [each for each in drawn if each.startswith(f"{window}/")]
         meant = f"specify one occurrence, such as '{mine[0]}'" if mine else "the default run has no occurrence to map"
@@ -268,7 +268,7 @@ def _not_open(scenario: Scenario, name: str, window: str, search: Search) -> str
     number = name.split("/")[1] if name.startswith("step/") else ""
     if number.isdecimal() and 1 <= int(number) <= len(scenario.steps):
         return f"'{window}' has a fixed time; a map needs a time range, such as at: {{between: [10s, 40s]}}"
-    return f"unknown time range '{window}'; {_those(openings.told(scenario), window)}"
+    return f"unknown time range '{window}'; {_those(open_bounds.told(scenario), window)}"
 
 
 def _those(known: Iterable[str], meant: str = "") -> str:

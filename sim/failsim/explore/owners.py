@@ -17,18 +17,18 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
 from failsim.explore.check import Check
-from failsim.explore.replay import tell
+from failsim.explore.runs.rerun import tell
 from failsim.history import events
 from failsim.history.account import STOPPED
 from failsim.judge.command_line import LineWriter, Quoted, expanded_in
 from failsim.judge.conditions import OtherOwner, OwnerCondition
-from failsim.judge.telling import joined, line_ranges
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.quoting import TargetShell, quote_powershell
+from failsim.judge.wording import joined, line_ranges
 from failsim.registry import physical
-from failsim.scenario.document import compose
 from failsim.scenario.model import Scenario, Script
-from failsim.scenario.written import write
+from failsim.syntax.quoting import TargetShell, quote_powershell
+from failsim.syntax.yaml_document import compose
+from failsim.syntax.yaml_writer import write
 
 TRIALS = 4
 """The number of other owners that are tried unless all are asked for. Each costs two runs."""

@@ -17,20 +17,20 @@ from typing import Any
 import msgspec
 
 from failsim.driver.run import RunError
-from failsim.explore.advised import Adviser
-from failsim.explore.explicit import Document, explicit, pinned
-from failsim.explore.replay import Told, tell, token
-from failsim.explore.smaller import PASSES, inversions
-from failsim.explore.target import Failure, ShrinkError, Target, chosen
-from failsim.explore.token import Recipe
+from failsim.explore.repair.adviser import Adviser
+from failsim.explore.runs.pinned_scenario import Document, explicit, pinned
+from failsim.explore.runs.rerun import Told, tell, token
+from failsim.explore.runs.token import Recipe
+from failsim.explore.shrinker.passes import PASSES, inversions
+from failsim.explore.shrinker.target import Failure, ShrinkError, Target, chosen
 from failsim.history import events
 from failsim.judge.verdict import Verdict
-from failsim.scenario.building import with_profile
-from failsim.scenario.document import ScenarioError, compose, item_of, read_bytes
+from failsim.procedure.scenario_builder import with_profile
 from failsim.scenario.loader import loads, of_document
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import parse_time
-from failsim.scenario.written import write
+from failsim.syntax.yaml_document import ScenarioError, compose, item_of, read_bytes
+from failsim.syntax.yaml_writer import write
 
 Measure = tuple[Any, ...]
 

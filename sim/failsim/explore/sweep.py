@@ -1,7 +1,7 @@
 """A sweep: the runs of seeds 0 to N-1, and what shares of them come to what.
 
 Run 17 of a sweep is the run of `--seed 17`, faults of `may:` included, whoever runs it, in whatever order. Run 17 of a
-guided sweep is another one (`failsim.explore.guided`), and always the same as well; its token repeats it.
+guided sweep is another one (`failsim.explore.runs.guided`), and always the same as well; its token repeats it.
 
 Holds:   the result is a function of scenario and N alone: not of executor, batches, interruptions and resumptions.
          The first seed of each outcome is run again here, and must come to the same.
@@ -19,16 +19,16 @@ from typing import Any
 import msgspec
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.accounts import as_json, distinct, not_run
-from failsim.explore.executors import cores, processes
-from failsim.explore.interval import interval
-from failsim.explore.outcome import BUG, FORMER_BUG, Batch, Outcome, Work, run_batch
-from failsim.explore.record import Heading, Record
-from failsim.explore.votes import may_be_drawn
+from failsim.explore.checker.vote_reduction import may_be_drawn
+from failsim.explore.runs.accounts import as_json, distinct, not_run
+from failsim.explore.runs.executors import cores, processes
+from failsim.explore.runs.outcome import BUG, FORMER_BUG, Batch, Outcome, Work, run_batch
+from failsim.explore.sampling.confidence import interval
+from failsim.explore.sampling.journal import Heading, Record
 from failsim.history.account import Entry
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
-from failsim.history.lines import digest
+from failsim.history.jsonl import digest
 from failsim.judge.expectations import without_detail
 from failsim.judge.result import decide
 from failsim.scenario.model import Scenario

@@ -6,7 +6,7 @@ from enum import StrEnum
 
 import msgspec
 
-from failsim.history.verdict import AnomalyKind, Cause, Fate
+from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.registry import KeyPath, Value
 
 

@@ -14,7 +14,7 @@ import msgspec
 
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.history.lines import plain
+from failsim.history.jsonl import plain
 
 FACTS: dict[type, tuple[str, ...]] = {
     events.Begin: ("profile", "policy", "nodes", "registry", "database"),

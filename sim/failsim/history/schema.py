@@ -1,7 +1,7 @@
 """The JSON Schema of a history's line: what `--history` writes, for tools in other languages.
 
 Made from the typed events, so that it cannot differ from them; what JSON lines write otherwise
-(`failsim.history.lines`: times in seconds, keys and data as text) is said here. Fields may be added in later versions,
+(`failsim.history.jsonl`: times in seconds, keys and data as text) is said here. Fields may be added in later versions,
 so more than these are allowed; those that are here are always there, but for `node` and those of `ONLY_IF_SAID`.
 """
 
@@ -13,7 +13,7 @@ import msgspec
 
 from failsim.history import events
 from failsim.history.events import FORMAT
-from failsim.history.lines import ONLY_IF_SAID
+from failsim.history.jsonl import ONLY_IF_SAID
 from failsim.registry import KeyPath, KeyTree
 
 Schema = dict[str, Any]

@@ -6,7 +6,7 @@ The cure is the documented one: make the change while the resource is online, on
 damaged image), or the checkpoint removed and added again (KB 912397), whatever state the resource is in.
 
 Of a key that several resources checkpoint, the change is made for one of them, so that nothing that comes later
-undoes it. What would have come later is read off the history (`failsim.judge.instead`). Where no command would have
+undoes it. What would have come later is read off the history (`failsim.judge.what_if`). Where no command would have
 helped, there is none.
 
 Never:    a checkpoint on a machine-wide key (`failsim.judge.machine_keys`), a start of a resource that is Failed, or
@@ -24,24 +24,24 @@ import msgspec
 
 from failsim.history import events
 from failsim.history.events import Change
+from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger
 from failsim.history.resource_types import WITHOUT_SETTINGS
-from failsim.history.verdict import Cause, Fate
-from failsim.judge.course import ONLINE, PENDING
-from failsim.judge.doubts import meant, unheard_of
-from failsim.judge.everywhere import SERVICES, is_root_of_service, lacking, service_of
+from failsim.judge.cluster_commands import TOOLS, Tool
 from failsim.judge.fate import judge
+from failsim.judge.fate_database import is_local
+from failsim.judge.history_index import COMING, Reading
 from failsim.judge.implicit_deletes import ImplicitDeletes
-from failsim.judge.instead import PATIENCE, Instead, postponed, would_stand
-from failsim.judge.judged import Judged
+from failsim.judge.judgment import Judged
 from failsim.judge.machine_keys import is_machine_wide
-from failsim.judge.of_database import is_local
-from failsim.judge.reading import COMING, Reading
-from failsim.judge.retyped import is_masked, typed
-from failsim.judge.telling import MANY
-from failsim.judge.tool import TOOLS, Tool
-from failsim.quoting import TargetShell
+from failsim.judge.registry_commands import is_masked, typed
+from failsim.judge.uniform_values import SERVICES, is_root_of_service, lacking, service_of
+from failsim.judge.warnings import meant, unheard_of
+from failsim.judge.what_if import PATIENCE, Instead, postponed, would_stand
+from failsim.judge.wording import MANY
+from failsim.judge.write_record import ONLINE, PENDING
 from failsim.registry import KeyPath, Win32, as_typed, physical
+from failsim.syntax.quoting import TargetShell
 
 NO_COMMAND = "No command was found that would keep this change."
 NO_COMMAND_KNOWN = "No known fix applies to this change; no alternatives were tested."

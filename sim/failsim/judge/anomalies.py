@@ -16,10 +16,10 @@ import msgspec
 
 from failsim.history import events
 from failsim.history.events import Change
+from failsim.history.fates import AnomalyKind
 from failsim.history.ledger import Cell, cell
-from failsim.history.verdict import AnomalyKind
-from failsim.judge.everywhere import owners
-from failsim.judge.telling import enumerated, place
+from failsim.judge.uniform_values import owners
+from failsim.judge.wording import enumerated, place
 from failsim.registry import KeyPath, physical
 
 if TYPE_CHECKING:

@@ -1,4 +1,4 @@
-"""Lines for one shell: a call of a program, or PowerShell code. The words are quoted by `failsim.quoting`."""
+"""Lines for one shell: a call of a program, or PowerShell code. The words are quoted by `failsim.syntax.quoting`."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from failsim.quoting import CMD_LINE_LIMIT, TargetShell, quote_cmd, quote_powershell, reaches_program
+from failsim.syntax.quoting import CMD_LINE_LIMIT, TargetShell, quote_cmd, quote_powershell, reaches_program
 
 PLAIN = re.compile(r"\w[\w.-]*", re.ASCII)
 """Names that need no quotes."""

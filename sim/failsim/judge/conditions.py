@@ -6,7 +6,7 @@ from typing import Any
 
 from msgspec import Struct
 
-from failsim.quoting import TargetShell
+from failsim.syntax.quoting import TargetShell
 
 
 class OtherOwner(Struct, frozen=True):

@@ -10,9 +10,9 @@ from msgspec import Struct
 from failsim.history.account import Location
 from failsim.history.events import Command, ErrorCode
 from failsim.history.expect import ExpectedValue, Invariant
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.judge.anomalies import Anomaly
-from failsim.judge.judged import Judged
+from failsim.judge.judgment import Judged
 from failsim.judge.monitor import Monitor
 from failsim.registry import Value, as_typed
 

@@ -11,13 +11,13 @@ from collections.abc import Callable
 import msgspec
 
 from failsim.history import events
+from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger, cell
-from failsim.history.verdict import Cause, Fate
-from failsim.judge.course import ONLINE, PENDING, Content, Course, content_of, data_of, has_data
-from failsim.judge.everywhere import is_everywhere, lacking
-from failsim.judge.judged import Judged
+from failsim.judge.fate_database import of_database
+from failsim.judge.judgment import Judged
 from failsim.judge.monitor import Checkpoint, Monitor
-from failsim.judge.of_database import of_database
+from failsim.judge.uniform_values import is_everywhere, lacking
+from failsim.judge.write_record import ONLINE, PENDING, Content, Course, content_of, data_of, has_data
 
 
 def judge(monitor: Monitor, write: int) -> Judged:

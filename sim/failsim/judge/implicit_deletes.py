@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from failsim.history import events
 from failsim.history.events import Change
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.judge.fate import judge
-from failsim.judge.reading import Reading
+from failsim.judge.history_index import Reading
 from failsim.registry import KeyPath, as_typed
 
 Wipe = tuple[events.Write, tuple[events.Write, ...]]

@@ -9,7 +9,7 @@ Assumed:  rows marked `ASSUMED` are settings of the whole operating system. No d
 
 from __future__ import annotations
 
-from failsim.judge.everywhere import SERVICES, is_root_of_service
+from failsim.judge.uniform_values import SERVICES, is_root_of_service
 from failsim.registry import KeyPath, physical
 
 ASSUMED = "assumed"

@@ -4,13 +4,13 @@
     event = monitor.take(event)     # every later one, in order; answered with what only a ledger can fill in
     judge(monitor, write)           # at any time, as if the run ended here (`failsim.judge.fate`)
     monitor.copy()                  # goes on by itself
-    key(monitor)                    # equal for two that will judge alike (`failsim.judge.alike`)
+    key(monitor)                    # equal for two that will judge alike (`failsim.judge.state_key`)
 
 Whoever makes a run gives it this for a ledger (`Run(..., ledger=Monitor)`), and reads nothing twice: the monitor is
 `run.world.recorder.ledger`, and is copied with the run. A history from elsewhere is read by `watched`.
 
 Holds:    the times of events are never looked at, so that they may be undecided.
-          No event is kept but those that a story tells of (`failsim.judge.course`).
+          No event is kept but those that a story tells of (`failsim.judge.write_record`).
 """
 
 from __future__ import annotations
@@ -26,8 +26,18 @@ from failsim.history.account import Entry, Location, Status
 from failsim.history.events import AnyEvent, Trigger
 from failsim.history.ledger import DATABASE, HistoryError, Ledger, cell
 from failsim.judge.anomalies import Amiss
-from failsim.judge.course import OFFLINE, ONLINE, QUORUM, Content, Course, Situation, Undoing, content_of, has_data
-from failsim.judge.of_database import UP
+from failsim.judge.fate_database import UP
+from failsim.judge.write_record import (
+    OFFLINE,
+    ONLINE,
+    QUORUM,
+    Content,
+    Course,
+    Situation,
+    Undoing,
+    content_of,
+    has_data,
+)
 from failsim.registry import KeyPath, Win32, physical
 
 Checkpoint = tuple[str, KeyPath]

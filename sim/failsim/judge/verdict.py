@@ -15,20 +15,20 @@ from msgspec import structs
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import AnyEvent
-from failsim.history.lines import digest
-from failsim.history.verdict import Cause, Fate
+from failsim.history.fates import Cause, Fate
+from failsim.history.jsonl import digest
 from failsim.judge.advice import Advice, Rules, going_on
 from failsim.judge.anomalies import Anomaly, anomalies
-from failsim.judge.doubts import doubts, left_out
+from failsim.judge.cluster_commands import Tool
 from failsim.judge.expectations import Failure, failures
+from failsim.judge.explain import why
 from failsim.judge.fate import judge
-from failsim.judge.judged import Judged
+from failsim.judge.history_index import Reading
+from failsim.judge.judgment import Judged
 from failsim.judge.monitor import Monitor, watched
-from failsim.judge.reading import Reading
 from failsim.judge.result import decide
-from failsim.judge.telling import MANY
-from failsim.judge.tool import Tool
-from failsim.judge.why import why
+from failsim.judge.warnings import doubts, left_out
+from failsim.judge.wording import MANY
 from failsim.registry import KeyPath, KeyTree, as_typed
 
 Adviser = Callable[["Verdict", int], Advice]

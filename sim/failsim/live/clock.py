@@ -13,7 +13,7 @@ import heapq
 import time
 from typing import NoReturn
 
-from failsim.driver.flights import Flight, Flights, Running
+from failsim.driver.core.flights import Flight, Flights, Running
 
 Timer = tuple[int, int, Flight]
 """When it rings, its number, and for whom."""

@@ -10,7 +10,7 @@ from failsim.checkpoint import store
 from failsim.checkpoint.effects import Checkpoint, Image, Op
 from failsim.checkpoint.files import UNREADABLE, read_file
 from failsim.cluster.plan import ClusterPlan
-from failsim.driver.quorum_disk import QuorumStore
+from failsim.driver.core.quorum_disk import QuorumStore
 from failsim.live.files import RealFiles
 from failsim.live.machine import LiveMachine
 from failsim.registry import KeyTree

@@ -12,9 +12,9 @@ from failsim.checkpoint.store import file_safe
 from failsim.cluster.effects import Operation
 from failsim.cluster.node import Boot, StartService
 from failsim.cluster.plan import ClusterPlan
-from failsim.driver.flights import Running
-from failsim.driver.ground import Machine
-from failsim.driver.node_registries import Flush
+from failsim.driver.core.flights import Running
+from failsim.driver.core.ground import Machine
+from failsim.driver.handlers.node_registries import Flush
 from failsim.live.clock import LiveClock
 from failsim.live.disk import LiveDisk
 from failsim.live.machine import LiveMachine, carried

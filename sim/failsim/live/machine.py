@@ -18,7 +18,7 @@ from typing import Any
 
 from failsim.checkpoint.effects import Checkpoint, Op
 from failsim.cluster.effects import Operation
-from failsim.driver.ground import UnreachableError
+from failsim.driver.core.ground import UnreachableError
 from failsim.driver.run import RunError
 from failsim.history.events import OPERATOR
 from failsim.live import application, cluster_service, registry_service

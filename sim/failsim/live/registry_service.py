@@ -14,7 +14,7 @@ from multiprocessing.connection import Connection, wait
 from pathlib import Path
 from typing import Any
 
-from failsim.driver.ground import NodeRegistry
+from failsim.driver.core.ground import NodeRegistry
 from failsim.live.hive_file import HiveFile
 from failsim.live.processes import GoneError, answer
 from failsim.live.wine import Prefix, WineError

@@ -6,10 +6,10 @@ from collections.abc import Iterable, Iterator
 
 from failsim.history.account import DECLARED, Entry, Location
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.doubts import left_out
-from failsim.judge.telling import enumerated
 from failsim.judge.verdict import Verdict
-from failsim.quoting import TargetShell
+from failsim.judge.warnings import left_out
+from failsim.judge.wording import enumerated
+from failsim.syntax.quoting import TargetShell
 
 
 def source(label: str, location: Location | None) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from rich.console import Console
 
-from failsim.clusters.audit import FAILING, Audit, Coverage, Finding, Kind
+from failsim.inventory.audit import FAILING, Audit, Coverage, Finding, Kind
 from failsim.registry import Value, as_typed
 from failsim.report.summary import counted as counted  # noqa: PLC0414 - the audit page imports it from here
 from failsim.report.summary import last_line

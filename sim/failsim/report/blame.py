@@ -10,8 +10,8 @@ from rich.text import Text
 
 from failsim.judge.advice import GONE
 from failsim.judge.expectations import MASKED
-from failsim.judge.telling import DEFAULT_TIMING
 from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.wording import DEFAULT_TIMING
 from failsim.report.summary import counted
 from failsim.report.terminal import STYLES, command, printable, say, signs
 

@@ -7,12 +7,12 @@ from typing import NamedTuple
 
 from failsim.history import events
 from failsim.history.account import Location
+from failsim.history.fates import Fate
 from failsim.history.ledger import Ledger, cell
-from failsim.history.verdict import Fate
-from failsim.judge.course import data_of
-from failsim.judge.everywhere import lacking
-from failsim.judge.telling import enumerated
+from failsim.judge.uniform_values import lacking
 from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.wording import enumerated
+from failsim.judge.write_record import data_of
 from failsim.registry import Value, as_typed, physical
 
 _UNKNOWN = object()

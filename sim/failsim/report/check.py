@@ -9,8 +9,8 @@ from rich.console import Console
 
 from failsim.history.account import Location
 from failsim.history.expect import Expect
-from failsim.judge.telling import DEFAULT_TIMING, choice, seconds
 from failsim.judge.verdict import Verdict, WriteGroup
+from failsim.judge.wording import DEFAULT_TIMING, choice, seconds
 from failsim.report.explored import conclude, fate_style, is_expected_loss, show_left
 from failsim.report.summary import Tokens, counted
 from failsim.report.terminal import command, say, signs

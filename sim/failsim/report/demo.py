@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from rich.console import Console
 
 from failsim.history import events
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.report.moment import Moment
 from failsim.report.scenario_result import outcome

@@ -8,7 +8,7 @@ from typing import Any
 from rich.console import Console
 
 from failsim.history.expect import Expect
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.report.summary import counted, last_line
 from failsim.report.terminal import STYLES, say
 

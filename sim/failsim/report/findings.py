@@ -7,7 +7,7 @@ from pathlib import PurePath
 from typing import Any, NamedTuple
 
 from failsim.history.account import Entry, Location
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict

@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict
 from failsim.report.account import notes
-from failsim.report.story import story
+from failsim.report.failure_text import story
 
 HEADER = '<?xml version="1.0" encoding="UTF-8"?>'
 EVERY_STEP = "every step is run"

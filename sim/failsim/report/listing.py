@@ -12,8 +12,8 @@ from rich.text import Text
 
 from failsim.history.account import MISSING_INPUT, Entry, Location
 from failsim.judge.expectations import Subject
-from failsim.judge.telling import MANY
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import MANY
 from failsim.report import account
 from failsim.report.changes import described
 from failsim.report.findings import placed

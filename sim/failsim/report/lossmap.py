@@ -12,8 +12,8 @@ from rich.console import Console
 from rich.text import Text
 
 from failsim.history.expect import Expect
-from failsim.history.verdict import Fate
-from failsim.judge.telling import seconds
+from failsim.history.fates import Fate
+from failsim.judge.wording import seconds
 from failsim.report.explored import is_expected_loss, show_left
 from failsim.report.regions import ANYWHERE, words
 from failsim.report.terminal import STYLES, say, signs

@@ -10,8 +10,8 @@ import re
 from collections.abc import Iterator
 
 from failsim.history.events import End
-from failsim.judge.telling import clock
 from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.wording import clock
 from failsim.report import account
 from failsim.report.explored import is_expected_loss
 

@@ -12,11 +12,11 @@ from typing import Any
 import msgspec
 
 from failsim.history.ledger import Image, Place, cell
-from failsim.judge.reading import Reading, Span
-from failsim.judge.telling import clock
+from failsim.judge.history_index import Reading, Span
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import clock
 from failsim.registry import KeyPath, KeyTree, as_typed, physical
-from failsim.report.page.places import roots
+from failsim.report.page.registries import roots
 
 ABSENT, UNCOVERED = "absent", ""
 """How it is shown that a place has no such value, and that a checkpoint has no say in it."""

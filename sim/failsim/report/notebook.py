@@ -10,13 +10,13 @@ from collections.abc import Iterable, Mapping
 from html import escape
 from typing import Any
 
-from failsim.history.verdict import Fate
-from failsim.judge.telling import clock
+from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict, WriteGroup, WriteVerdict
+from failsim.judge.wording import clock
 from failsim.report.check import bounds, heading
-from failsim.report.colours import COLOURS
+from failsim.report.colors import COLOURS
 from failsim.report.moment import UNCOVERED, Entry, Moment, Table
-from failsim.report.page.legible import legible
+from failsim.report.page.escaping import legible
 from failsim.report.regions import words
 from failsim.report.sweep import percent
 

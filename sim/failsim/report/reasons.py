@@ -8,10 +8,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from failsim.history import events
-from failsim.history.verdict import Cause, Fate
-from failsim.judge.course import ONLINE, PENDING, Course
-from failsim.judge.doubts import of_another_cluster
+from failsim.history.fates import Cause, Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.warnings import of_another_cluster
+from failsim.judge.write_record import ONLINE, PENDING, Course
 
 _CHANGES = "\0"
 """Marks where a sentence says "this change" or "these changes"."""

@@ -9,7 +9,7 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from failsim.judge.telling import choice, seconds
+from failsim.judge.wording import choice, seconds
 
 Point = tuple[float, float]
 Region = Mapping[str, Any]

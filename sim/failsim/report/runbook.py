@@ -13,15 +13,15 @@ from failsim.history.account import Entry
 from failsim.judge.advice import Advice
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import combined
-from failsim.judge.telling import disturbance, enumerated, line_ranges
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import disturbance, enumerated, line_ranges
 from failsim.report import account, terminal
 from failsim.report.check import bounds
 from failsim.report.checked import Checked
+from failsim.report.ignored_sentences import Talk, show_talk
 from failsim.report.listing import Listing, Row, failing_rows, surviving_rows, warning_rows
-from failsim.report.result import check_summary, procedure_summary
+from failsim.report.result_lines import check_summary, procedure_summary
 from failsim.report.summary import Tokens, counted, last_line
-from failsim.report.talk import Talk, show_talk
 from failsim.report.terminal import say
 
 ADVISED = 3

@@ -9,7 +9,7 @@ from rich.console import Console
 from failsim.judge.result import combined
 from failsim.judge.verdict import Verdict
 from failsim.report import account
-from failsim.report.result import scenario_summary, scenarios_summary
+from failsim.report.result_lines import scenario_summary, scenarios_summary
 from failsim.report.summary import STYLES, WORDS, Tokens, last_line
 from failsim.report.terminal import say, tell
 

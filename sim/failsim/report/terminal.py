@@ -17,11 +17,11 @@ from rich.text import Text
 
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.telling import MANY, clock, enumerated
+from failsim.judge.explain import of_misfit
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.why import of_misfit
+from failsim.judge.wording import MANY, clock, enumerated
 from failsim.registry import KeyPath
 from failsim.report import account
 

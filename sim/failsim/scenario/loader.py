@@ -14,7 +14,6 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from failsim.scenario.document import Item, ScenarioError, compose, read_bytes
 from failsim.scenario.loading.cluster import cluster
 from failsim.scenario.loading.expectations import expect, labelled
 from failsim.scenario.loading.registries import checkpointed, healthy, registry
@@ -23,6 +22,7 @@ from failsim.scenario.loading.steps import Steps
 from failsim.scenario.misplaced import is_misplaced, next_step
 from failsim.scenario.model import Scenario
 from failsim.scenario.schema import check
+from failsim.syntax.yaml_document import Item, ScenarioError, compose, read_bytes
 from failsim.text import WESTERN, is_code_page
 
 NO_FILE = "<scenario>"

@@ -14,9 +14,9 @@ from failsim.cluster import database
 from failsim.cluster.network import Loss
 from failsim.cluster.plan import ClusterPlan, under
 from failsim.cluster.profile import Profile, Span
+from failsim.commands.requests import Command
 from failsim.history.expect import Expect
 from failsim.registry import EMPTY, KeyPath, KeyTree
-from failsim.scenario.command import Command
 from failsim.shells.inputs import Inputs
 from failsim.text import WESTERN
 
@@ -145,7 +145,7 @@ class Scenario(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     """A cluster, what is in its registries before it forms, what happens, and what is expected.
 
     `registry` maps a node's name to the tree of its HKEY_LOCAL_MACHINE. `until` None: 60 s after the last step.
-    `choices` are pinned: what each run of it takes under these names (`failsim.driver.choices`).
+    `choices` are pinned: what each run of it takes under these names (`failsim.driver.core.choices`).
     `generation`: the one that it was put under, if that is not its own.
     `file` is the path as given (empty: built without a file), `sha256` the digest of the file's bytes.
     `text` is the YAML itself where it needs no file beside it (empty: it does, or was built without).

@@ -16,10 +16,10 @@ from failsim.cluster.profile import COUNTS, GENERATIONS, TIMERS, Profile
 from failsim.cluster.state import State
 from failsim.cluster.votes import Model
 from failsim.history.expect import Invariant
-from failsim.history.verdict import AnomalyKind, Cause, Fate
-from failsim.scenario.document import Item, ScenarioError, nearest, one_of, quoted
+from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.scenario.model import FaultKind
 from failsim.scenario.times import PATTERN, meant
+from failsim.syntax.yaml_document import Item, ScenarioError, nearest, one_of, quoted
 
 Schema = dict[str, Any]
 

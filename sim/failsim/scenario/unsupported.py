@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from difflib import get_close_matches
 
-from failsim.scenario.cmdlets import FOLLOWED
-from failsim.scenario.command_text import PROGRAMS
-from failsim.scenario.side_effects import command_name, condition_of, how_to_declare
+from failsim.commands.cmdlet_specs import FOLLOWED
+from failsim.commands.parse import PROGRAMS
+from failsim.commands.side_effects import command_name, condition_of, how_to_declare
 
 _SIMULATED = {
     name.lower(): name for name in (*PROGRAMS, *FOLLOWED, "shutdown", "Set-Item", "Restart-Computer", "Stop-Computer")

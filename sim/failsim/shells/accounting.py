@@ -8,10 +8,10 @@ from functools import lru_cache
 from msgspec.structs import replace
 
 from failsim.history.account import Entry, Location, Status
-from failsim.shells.disks import decoded
-from failsim.shells.machine import Ask, Note, PassOver
+from failsim.shells.environment import Surroundings
+from failsim.shells.filesystem import decoded
+from failsim.shells.protocol import Ask, Note, PassOver
 from failsim.shells.reasons import MARK_HARMLESS, code_of, remedy_of
-from failsim.shells.surroundings import Surroundings
 
 _MARKER = r"(?:<?\#|::|//|@?\brem\b)\s*failsim:\s*harmless\b"
 _ABOVE = re.compile(rf"\s*{_MARKER}", re.IGNORECASE)

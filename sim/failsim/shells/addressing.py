@@ -5,12 +5,12 @@ from __future__ import annotations
 from msgspec import Struct
 from msgspec.structs import replace
 
+from failsim.commands.arguments import Names, show
+from failsim.commands.cluster_names import NAME_IT, is_certainly_this, why_other
+from failsim.commands.requests import RegistryRequest, Shell
+from failsim.commands.side_effects import only_reads
 from failsim.history.account import Entry, Location, Status
-from failsim.scenario.cluster_names import NAME_IT, is_certainly_this, why_other
-from failsim.scenario.command import RegistryRequest, Shell
-from failsim.scenario.side_effects import only_reads
-from failsim.scenario.words import Names, show
-from failsim.shells.machine import Answer, Ask, Enter, Look, Note, PassOver
+from failsim.shells.protocol import Answer, Ask, Enter, Look, Note, PassOver
 
 OTHER_CLUSTER = "OTHER_CLUSTER"
 """The error with which a cmdlet's query of another cluster is answered. Its result is unknown."""

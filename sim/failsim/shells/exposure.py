@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from failsim.scenario.command import Command, OnResource, ResourceVerb, Shell
-from failsim.scenario.prose.commands import Guess
-from failsim.scenario.prose.places import OWNER
-from failsim.shells.machine import Answer, Look, Thing
+from failsim.commands.requests import Command, OnResource, ResourceVerb, Shell
+from failsim.shells.protocol import Answer, Look, Thing
+from failsim.tickets.items import Guess
+from failsim.tickets.node_mentions import OWNER
 
 _QUESTIONS = tuple(
     Command("", Shell.POWERSHELL, OnResource(verb, None)) for verb in (ResourceVerb.STATUS, ResourceVerb.CHECKPOINTS)

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from failsim.commands.arguments import Code, CommandError
 from failsim.history.account import STOPPED
-from failsim.scenario.words import Code, CommandError
 
 MISSING_FILE = "missing-file"
 """The code of a reason: nobody knows whether a file exists."""

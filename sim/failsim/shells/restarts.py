@@ -13,11 +13,11 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.cluster.generation import SECOND
+from failsim.commands.requests import NodeVerb, OnNode
+from failsim.commands.side_effects import only_reads
 from failsim.history.account import Entry, Location, Status
 from failsim.registry import Win32
-from failsim.scenario.command import NodeVerb, OnNode
-from failsim.scenario.side_effects import only_reads
-from failsim.shells.machine import Answer, Ask, End, Enter, Look, Note, PassOver, Pause
+from failsim.shells.protocol import Answer, Ask, End, Enter, Look, Note, PassOver, Pause
 
 BOOT = 120 * SECOND
 PATIENCE = 60 * SECOND

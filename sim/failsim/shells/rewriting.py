@@ -5,9 +5,9 @@ A rule replaces one ask by a sequence. The script gets the answer to the last as
 
 from __future__ import annotations
 
-from failsim.scenario.words import Names
+from failsim.commands.arguments import Names
 from failsim.shells.addressing import Addressing
-from failsim.shells.machine import Answer, Ask, Machine
+from failsim.shells.protocol import Answer, Ask, Machine
 from failsim.shells.restarts import Restarts
 
 

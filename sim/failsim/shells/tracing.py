@@ -12,7 +12,7 @@ from contextvars import ContextVar
 
 from msgspec import Struct
 
-from failsim.shells.machine import Answer, Ask, Machine
+from failsim.shells.protocol import Answer, Ask, Machine
 
 
 class Ran(Struct, frozen=True):

@@ -14,10 +14,10 @@ from typing import Any
 
 import simpy
 
-from failsim.driver.flights import Flight, Flights, Running
+from failsim.driver.core.flights import Flight, Flights, Running
 from failsim.driver.run import RunError
 from failsim.scenario.times import format_time
-from failsim.simulated.rounds import Round
+from failsim.simulated.beat_timer import Round
 
 AT_ONCE = 20_000
 """More than this does not come due at one instant, unless something that takes no time comes again and again."""

@@ -37,7 +37,7 @@ from failsim.checkpoint.files import (
 from failsim.checkpoint.image import encode
 from failsim.checkpoint.store import Slot
 from failsim.cluster.plan import ClusterPlan
-from failsim.driver.quorum_disk import QuorumStore
+from failsim.driver.core.quorum_disk import QuorumStore
 from failsim.registry import KeyTree, Win32
 
 

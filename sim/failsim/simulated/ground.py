@@ -5,13 +5,13 @@ from __future__ import annotations
 from failsim.checkpoint.effects import Op
 from failsim.cluster.effects import Operation
 from failsim.cluster.plan import ClusterPlan
-from failsim.driver.flights import Running
-from failsim.driver.ground import Clock as AnyClock
-from failsim.driver.ground import Machine as AnyMachine
+from failsim.driver.core.flights import Running
+from failsim.driver.core.ground import Clock as AnyClock
+from failsim.driver.core.ground import Machine as AnyMachine
 from failsim.registry import KeyTree
 from failsim.simulated.clock import Clock
 from failsim.simulated.disk import QuorumDisk
-from failsim.simulated.machine import Machine
+from failsim.simulated.node_registry import Machine
 
 
 class SimulatedGround:

@@ -7,7 +7,7 @@ from functools import lru_cache
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
-from failsim.driver.choices import Source
+from failsim.driver.core.choices import Source
 from failsim.driver.run import Run
 from failsim.history.events import AnyEvent, Begin
 from failsim.history.ledger import Ledger
@@ -27,7 +27,7 @@ def begun(
     naive: bool = False,
     ledger: Callable[[Begin], Ledger] = Ledger,
 ) -> Run:
-    """A run at its first instant. `naive`: every beat is simulated one by one (`failsim.driver.beats`)."""
+    """A run at its first instant. `naive`: every beat is simulated one by one (`failsim.driver.core.beats`)."""
     return Run(
         scenario,
         seed=seed,

@@ -13,7 +13,7 @@ from failsim.cluster.generation import (
     Profile,
     Since,
 )
-from failsim.cluster.profiles.alike import ALIKE
+from failsim.cluster.profiles.common import ALIKE
 
 NT4 = Generation(
     name=Profile.NT4,

@@ -17,7 +17,7 @@ from failsim.cluster.generation import (
     Profile,
     Since,
 )
-from failsim.cluster.profiles.alike import ALIKE
+from failsim.cluster.profiles.common import ALIKE
 
 WSFC = Generation(
     name=Profile.WSFC,

@@ -22,8 +22,8 @@ except ImportError:
 
     raise ImportError(MISSING) from None
 
-from failsim.history.verdict import Fate
-from failsim.report.colours import COLOURS
+from failsim.history.fates import Fate
+from failsim.report.colors import COLOURS
 
 HATCHES = {
     Fate.KEPT: "",

@@ -16,10 +16,10 @@ from matplotlib.patches import Patch, Rectangle
 from matplotlib.ticker import FixedFormatter, FixedLocator, NullLocator
 from matplotlib.transforms import ScaledTranslation
 
-from failsim.history.verdict import Fate
-from failsim.judge.telling import clock
+from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.report.colours import COLOURS, FAINT, PALE, SKY, VERMILLION
+from failsim.judge.wording import clock
+from failsim.report.colors import COLOURS, FAINT, PALE, SKY, VERMILLION
 from failsim.report.figures.canvas import as_png, as_svg, drawn, into, saved, shown, style, wrapped
 from failsim.report.timeline import Arrow, Mark, Stand, Timeline
 from failsim.report.timeline import timeline as data_of

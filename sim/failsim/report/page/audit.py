@@ -8,11 +8,11 @@ from __future__ import annotations
 import html
 from collections.abc import Iterable, Iterator
 
-from failsim.clusters.audit import Audit, Coverage, Finding
+from failsim.inventory.audit import Audit, Coverage, Finding
 from failsim.registry import as_typed
 from failsim.report.audit import MEANS, asked, gaps, headline, instead, verdict
 from failsim.report.page.document import asset, filled
-from failsim.report.page.legible import legible
+from failsim.report.page.escaping import legible
 from failsim.report.summary import WORDS, counted
 
 OPEN = 20

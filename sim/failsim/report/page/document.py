@@ -17,15 +17,15 @@ from importlib.resources import files
 from pathlib import Path
 from typing import Any
 
-from failsim.judge.telling import clock
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import clock
+from failsim.report.page.escaping import legible
+from failsim.report.page.event_text import Group, group, sentence
 from failsim.report.page.exploration import explored
 from failsim.report.page.interned import Interned
 from failsim.report.page.lanes import lanes
-from failsim.report.page.legible import legible
-from failsim.report.page.places import registries
+from failsim.report.page.registries import registries
 from failsim.report.page.stories import stories
-from failsim.report.page.telling import Group, group, sentence
 
 SCRIPTS = (
     "words",

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from failsim.report.check import bounds, heading
-from failsim.report.page.legible import legible
+from failsim.report.page.escaping import legible
 from failsim.report.regions import corners, window, words
 
 Document = Mapping[str, Any]

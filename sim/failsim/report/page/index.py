@@ -9,11 +9,11 @@ import html
 from collections.abc import Mapping, Sequence
 from urllib.parse import quote
 
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict
+from failsim.report.failure_text import in_a_line
 from failsim.report.page.document import asset, filled
-from failsim.report.page.legible import legible
-from failsim.report.story import in_a_line
+from failsim.report.page.escaping import legible
 
 
 def index(verdicts: Mapping[str, Verdict], reports: Mapping[str, Sequence[str]]) -> str:

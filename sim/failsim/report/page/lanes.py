@@ -14,9 +14,9 @@ from typing import Any
 
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.judge.reading import Reading
+from failsim.judge.history_index import Reading
 from failsim.registry import KeyPath
-from failsim.report.page.legible import legible
+from failsim.report.page.escaping import legible
 
 NETWORK = "Network"
 

@@ -13,17 +13,17 @@ from difflib import SequenceMatcher
 from typing import NamedTuple
 
 from failsim.history.account import Entry, Location
-from failsim.history.verdict import Fate
+from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import Result, combined
 from failsim.judge.verdict import Verdict
 from failsim.report import account
+from failsim.report.ignored_sentences import NO_TALK, Talk
 from failsim.report.page import document
-from failsim.report.page.legible import legible
-from failsim.report.result import procedure_summary
+from failsim.report.page.escaping import legible
+from failsim.report.result_lines import procedure_summary
 from failsim.report.runbook import without_advice
 from failsim.report.summary import WORDS
-from failsim.report.talk import NO_TALK, Talk
 
 
 class _Mark(NamedTuple):

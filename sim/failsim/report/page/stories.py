@@ -10,10 +10,10 @@ from bisect import bisect_right
 from collections import Counter
 from typing import Any
 
-from failsim.judge.telling import clock
 from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.wording import clock
+from failsim.report.page.escaping import legible
 from failsim.report.page.interned import Interned
-from failsim.report.page.legible import legible
 
 TOLD = 500
 """So many writes are each told whole."""

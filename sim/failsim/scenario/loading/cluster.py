@@ -13,11 +13,11 @@ from failsim.cluster.plan import ClusterPlan, GroupPlan, Policy, QuorumPlan, Res
 from failsim.cluster.profile import COUNTS, PERIODS, Profile, Span, Window, release_of, timing
 from failsim.cluster.state import State
 from failsim.cluster.votes import Model
+from failsim.commands.arguments import find
 from failsim.registry import KeyPath, Value
-from failsim.scenario.document import Item, nearest, one_of, quoted
 from failsim.scenario.loading.source import Source, duplicate, entries, one_or_more, pairs
 from failsim.scenario.schema import RELEASES, release_in
-from failsim.scenario.words import find
+from failsim.syntax.yaml_document import Item, nearest, one_of, quoted
 
 
 def cluster(source: Source, item: Item) -> ClusterPlan:

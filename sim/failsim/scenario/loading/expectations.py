@@ -9,14 +9,14 @@ import re
 
 from msgspec.structs import replace
 
+from failsim.commands.arguments import find
 from failsim.history.expect import Expect, ExpectedResource, ExpectedValue, ExpectedWrite, Invariant
-from failsim.history.verdict import AnomalyKind, Cause, Fate
+from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.registry import KeyPath, physical
-from failsim.scenario.document import Item, nearest, one_line, quoted
 from failsim.scenario.loading.source import Source, invalid_key, one_or_more, pairs
 from failsim.scenario.loading.steps import Steps
 from failsim.scenario.model import App, Do, Step
-from failsim.scenario.words import find
+from failsim.syntax.yaml_document import Item, nearest, one_line, quoted
 
 STATES = ("Online", "Offline", "Failed", "OnlinePending", "OfflinePending")
 

@@ -9,9 +9,9 @@ from fractions import Fraction
 
 from failsim.cluster.network import Loss
 from failsim.cluster.plan import ClusterPlan, guid
-from failsim.scenario.document import Item, quoted
 from failsim.scenario.loading.source import Source
 from failsim.scenario.model import Fault, FaultKind
+from failsim.syntax.yaml_document import Item, quoted
 
 DATABASE_FILES = ("quolog.log", "chk.tmp")
 """What a fault may damage of the cluster database on the quorum disk: its log, and the checkpoint that counts."""

@@ -8,11 +8,11 @@ from __future__ import annotations
 from failsim.cluster import database
 from failsim.cluster.application import misfit
 from failsim.cluster.plan import ClusterPlan
+from failsim.commands.arguments import find
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, apply_reg, as_typed, in_view, physical, read_hive
 from failsim.registry.hive import SIGNATURE
-from failsim.scenario.document import Item, nearest, quoted
 from failsim.scenario.loading.source import Source, duplicate, pairs
-from failsim.scenario.words import find
+from failsim.syntax.yaml_document import Item, nearest, quoted
 
 
 def registry(source: Source, plan: ClusterPlan, item: Item | None) -> dict[str, KeyTree]:

@@ -11,15 +11,15 @@ from pathlib import Path, PureWindowsPath
 
 from failsim.cluster import database
 from failsim.cluster.profile import Span, Window
-from failsim.protection import protect
+from failsim.commands.arguments import find
+from failsim.overwrite_guard import protect
 from failsim.registry import KeyPath, Value, physical, upcase
 from failsim.registry.files import remarks_on
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
-from failsim.scenario.document import Item, ScenarioError, nearest, quoted
-from failsim.scenario.saved import read_saved
 from failsim.scenario.times import parse_time
-from failsim.scenario.words import find
-from failsim.shells.starting import ENDINGS
+from failsim.shells.launch import ENDINGS
+from failsim.syntax.procedure_file import read_saved
+from failsim.syntax.yaml_document import Item, ScenarioError, nearest, quoted
 from failsim.text import WESTERN
 
 _OF_REG_FILE = re.compile(r"(dword|hex(\([0-9a-f]+\))?):[0-9a-f, ]*", re.IGNORECASE)

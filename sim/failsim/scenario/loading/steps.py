@@ -13,10 +13,11 @@ from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Window
-from failsim.cluster.setup import CreateGroup, CreateResource
-from failsim.registry import HiveError, KeyTree, read_hive, upcase
-from failsim.registry.reg_text import RegFile
-from failsim.scenario.command import (
+from failsim.cluster.reconfiguration import CreateGroup, CreateResource
+from failsim.commands.arguments import Code, MoreError
+from failsim.commands.hints import PROMPT
+from failsim.commands.parse import CommandError, Files, Names, parse_command
+from failsim.commands.requests import (
     QUORUM,
     Command,
     ExportKey,
@@ -26,16 +27,15 @@ from failsim.scenario.command import (
     SaveKey,
     SetParameters,
 )
-from failsim.scenario.command_text import CommandError, Files, Names, parse_command
-from failsim.scenario.document import Item, ScenarioError, quoted
+from failsim.registry import HiveError, KeyTree, read_hive, upcase
+from failsim.registry.reg_text import RegFile
 from failsim.scenario.loading.faults import ABOUT_NETWORKS, fault
 from failsim.scenario.loading.source import Source, entries, one_or_more
 from failsim.scenario.model import After, App, At, Do, Fault, May, Place, Script, Step
-from failsim.scenario.not_here import PROMPT
-from failsim.scenario.supplied import KEYS, InputError, check_fit, supplied, with_inputs
-from failsim.scenario.words import Code, MoreError
-from failsim.shells.starting import SHELLS, start
-from failsim.shells.surroundings import Surroundings, SyntaxProblem, names_of
+from failsim.shells.environment import Surroundings, SyntaxProblem, names_of
+from failsim.shells.input_validation import KEYS, InputError, check_fit, supplied, with_inputs
+from failsim.shells.launch import SHELLS, start
+from failsim.syntax.yaml_document import Item, ScenarioError, quoted
 
 _CONFIRM = re.compile(r"-Confirm(?::\s*\$false)?(?!\S)", re.IGNORECASE)
 
@@ -169,7 +169,7 @@ class Steps:
         self, item: Item, lines: list[Item], there: str | None, text: str | None, error: ScenarioError
     ) -> Do | App | Script:
         """The same commands as plain ones; or the script that they are, if `text` may be one. Raises ScenarioError."""
-        from failsim.shells.choosing import shell_for  # noqa: PLC0415 - only where a line is no command
+        from failsim.shells.detect import shell_for  # noqa: PLC0415 - only where a line is no command
 
         shell = "powershell" if any(shell_for(each.value) == "powershell" for each in lines) else "cmd"
         node = there or self._node(item)
@@ -177,7 +177,7 @@ class Steps:
         if apart is not None:
             return self._act(item, apart[0], apart[1] or there)
         if text is not None and shell == "cmd":
-            from failsim.scenario.typed import as_in_a_file  # noqa: PLC0415 - as above
+            from failsim.commands.transcript import as_in_a_file  # noqa: PLC0415 - as above
 
             text = as_in_a_file(text)
         more = shell == "cmd" or isinstance(error, _MoreThanPlainError)
@@ -189,7 +189,7 @@ class Steps:
 
     def _apart(self, lines: list[Item], shell: str, node: str) -> tuple[list[Item], str | None] | None:
         """The plain commands that the lines come to, and the node that they name; None: they come to more."""
-        from failsim.shells.line import pieces  # noqa: PLC0415 - as above
+        from failsim.shells.lowering import pieces  # noqa: PLC0415 - as above
 
         found: list[tuple[Item, str | None]] = []
         for each in lines:
@@ -211,8 +211,8 @@ class Steps:
 
     def _known(self, item: Item, shell: str, text: str, node: str) -> bool:
         """Whether a shell knows all that these lines come to. Raises ScenarioError."""
-        from failsim.shells.line import follows  # noqa: PLC0415 - as above
-        from failsim.shells.powershell.line import runs_alone  # noqa: PLC0415 - as above
+        from failsim.shells.lowering import follows  # noqa: PLC0415 - as above
+        from failsim.shells.powershell.self_contained import runs_alone  # noqa: PLC0415 - as above
 
         around = Surroundings(self._names(), node, self._source.named_in(text))
         try:

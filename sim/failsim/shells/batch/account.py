@@ -13,9 +13,9 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.history.account import Entry, Location, Status
-from failsim.shells.batch.inventory import Inventory, inventory_of, numbers_in, point_of
-from failsim.shells.batch.parsing import For, Node, Plain, commands_in
+from failsim.shells.batch.command_sites import Inventory, inventory_of, numbers_in, point_of
 from failsim.shells.reasons import Reason, code_of, remedy_of
+from failsim.syntax.batch import For, Node, Plain, commands_in
 
 NO_EVIDENCE = "failsim did not run this command and could not determine why"
 ONLY_ROUTINES = Reason("the file defines subroutines but never calls them", "add a line that calls the subroutine")

@@ -8,10 +8,10 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
-from failsim.patterns import PatternLimitError, compiled
-from failsim.shells.batch import doubt, marks
+from failsim.shells.batch import skipped, unknowns
 from failsim.shells.batch.state import Shell
 from failsim.shells.reasons import not_supplied
+from failsim.shells.safe_patterns import PatternLimitError, compiled
 
 Filter = Callable[[Shell, "list[str]"], "tuple[int, str]"]
 
@@ -32,7 +32,7 @@ def _lines(shell: Shell, files: list[str]) -> list[str]:
 
 def missing(shell: Shell, file: str) -> str:
     """What stands in a file that is not beside the script: nothing, where it cannot be anywhere else."""
-    file = marks.plain(file)
+    file = unknowns.plain(file)
     there = shell.surroundings.has(file, shell.disks, shell.node)
     return "" if there is False else shell.unknown(not_supplied(file))
 
@@ -81,19 +81,19 @@ def _as_python(pattern: str) -> str:
 def _matching(shell: Shell, pattern: str, letters: str, files: list[str]) -> tuple[int, str]:
     """The lines that match, or with `/v` those that do not; where nobody knows that of one, there may be more."""
     found: list[tuple[int, str]] = []
-    unsure = doubt.mark_in(shell, pattern)
+    unsure = skipped.mark_in(shell, pattern)
     for number, line in enumerate(_lines(shell, files), 1):
         try:
-            matches = marks.found_in(compiled(pattern, re.IGNORECASE if "i" in letters else 0), line)
+            matches = unknowns.found_in(compiled(pattern, re.IGNORECASE if "i" in letters else 0), line)
         except PatternLimitError as limit:
             unsure = shell.unknown(f"depends on {limit}")
             shell.unsure(unsure)
             return shell.status, unsure
         if matches is None:
-            unsure = unsure or doubt.mark_in(shell, line)
+            unsure = unsure or skipped.mark_in(shell, line)
         elif matches != ("v" in letters):
             found.append((number, line))
-    if unsure and (not found or marks.DOUBTFUL.search(pattern)):
+    if unsure and (not found or unknowns.DOUBTFUL.search(pattern)):
         shell.unsure(unsure)
         return shell.status, unsure
     if "c" in letters:

@@ -8,13 +8,13 @@ from __future__ import annotations
 import fnmatch
 import re
 
-from failsim.shells.batch import doubt, marks
+from failsim.shells.batch import skipped, unknowns
 from failsim.shells.batch.arithmetic import whole
 from failsim.shells.batch.filters import missing
-from failsim.shells.batch.parsing import For
 from failsim.shells.batch.state import Count, Letters, Shell, no_rounds, words_of
-from failsim.shells.machine import Ask
+from failsim.shells.protocol import Ask
 from failsim.shells.reasons import SUPPLY_FILE, Reason
+from failsim.syntax.batch import For
 
 _OTHER = r"\s+(?=(?:tokens|skip|eol|usebackq|delims)\b)"
 
@@ -23,8 +23,8 @@ def begin(shell: Shell, loop: For, letters: Letters) -> Ask | None:
     """Begin a loop."""
     over = shell.expand(loop.over, letters)
     match loop.kind:
-        case "l" if marks.DOUBTFUL.search(over):
-            doubt.leave_out(shell, doubt.mark_in(shell, over), loop.body)
+        case "l" if unknowns.DOUBTFUL.search(over):
+            skipped.leave_out(shell, skipped.mark_in(shell, over), loop.body)
         case "l":
             start, step, last = ([whole(part) or 0 for part in words_of(over)] + [0, 0, 0])[:3]
             if (start > last) if step >= 0 else (start < last):
@@ -34,9 +34,9 @@ def begin(shell: Shell, loop: For, letters: Letters) -> Ask | None:
             _over_lines(shell, loop, letters, over.strip())
         case "":
             items = _items(shell, over)
-            mark = marks.UNKNOWN.search(" ".join(items))
+            mark = unknowns.UNKNOWN.search(" ".join(items))
             if mark is not None:
-                doubt.leave_out(shell, mark[0], loop.body)
+                skipped.leave_out(shell, mark[0], loop.body)
             else:
                 shell.each(loop, tuple(((loop.letter, item),) for item in items), letters)
         case _:
@@ -54,7 +54,7 @@ def _items(shell: Shell, over: str) -> list[str]:
 
 def files_of(shell: Shell, path: str) -> list[str]:
     """The names of the files that a path with a wildcard stands for."""
-    path = marks.plain(path)
+    path = unknowns.plain(path)
     pattern = path.strip('"').replace("/", "\\").rpartition("\\")[2].lower()
     files = {*shell.surroundings.files, *map(str.lower, shell.disks.below(path, shell.node))}
     known = sorted(name for name in files if fnmatch.fnmatchcase(name, pattern))
@@ -78,16 +78,16 @@ def _over_lines(shell: Shell, loop: For, letters: Letters, over: str) -> None:
             missing(shell, name) if text is None else text for name, text in zip(words_of(over), contents, strict=True)
         ]
         if None in contents and not any(texts):
-            absent = marks.plain(words_of(over)[contents.index(None)]).strip('"')
+            absent = unknowns.plain(words_of(over)[contents.index(None)]).strip('"')
             shell.miss(Reason(f"input file {absent} not found", SUPPLY_FILE), loop.body)
         over_text(shell, loop, "\n".join(texts), letters)
 
 
 def over_text(shell: Shell, loop: For, text: str, letters: Letters) -> None:
     """Go over the lines of a text; of one with something unknown in it nobody knows even how many."""
-    mark = marks.UNKNOWN.search(text)
+    mark = unknowns.UNKNOWN.search(text)
     if mark is not None:
-        doubt.leave_out(shell, mark[0], loop.body)
+        skipped.leave_out(shell, mark[0], loop.body)
     else:
         shell.each(loop, _rounds(loop, text), letters)
 
@@ -112,7 +112,7 @@ def _rounds(loop: For, text: str) -> tuple[Letters, ...]:
 
 def _wanted(line: str, tokens: str, delims: str) -> list[str] | None:
     """The words of a line that `tokens=` names, each once; `*` is the rest as it stands. None: it has none of them."""
-    parts = re.finditer(f"[^{re.escape(delims)}]+", marks.plain(line)) if delims else ()
+    parts = re.finditer(f"[^{re.escape(delims)}]+", unknowns.plain(line)) if delims else ()
     places = [part.span() for part in parts] if delims else [(0, len(line))]
     numbers: set[int] = set()
     for part in tokens.replace("*", "").split(","):

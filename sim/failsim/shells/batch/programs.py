@@ -16,7 +16,9 @@ from pathlib import PureWindowsPath
 from msgspec.structs import replace
 
 from failsim.cluster.generation import SECOND
-from failsim.scenario.command import (
+from failsim.commands.arguments import Code, CommandError, Files, Names, Word, find, split
+from failsim.commands.parse import PROGRAMS, program, tool_of
+from failsim.commands.requests import (
     CANCELLED,
     FOREVER,
     QUORUM,
@@ -38,24 +40,22 @@ from failsim.scenario.command import (
     SaveKey,
     Shutdown,
 )
-from failsim.scenario.command import Shell as Tool
-from failsim.scenario.command_text import PROGRAMS, program, tool_of
-from failsim.scenario.side_effects import ASKING, is_harmless, is_query, only_reads
+from failsim.commands.requests import Shell as Tool
+from failsim.commands.side_effects import ASKING, is_harmless, is_query, only_reads
 from failsim.scenario.unsupported import explained
-from failsim.scenario.words import Code, CommandError, Files, Names, Word, find, split
-from failsim.shells.batch import doubt, marks
+from failsim.shells.batch import skipped, unknowns
 from failsim.shells.batch.filters import FILTERS
 from failsim.shells.batch.state import CONSOLE, Shell, Told
-from failsim.shells.copying import TOOLS, carried
-from failsim.shells.machine import Ask, Look, Pause
+from failsim.shells.file_commands import TOOLS, carried
+from failsim.shells.protocol import Ask, Look, Pause
 from failsim.shells.reasons import CORRECT_NAME, Reason, needs_edit, rejected
 from failsim.shells.restarts import BOOT
-from failsim.shells.windows import BITS_32, has_users_key
+from failsim.shells.windows_defaults import BITS_32, has_users_key
 
 
 def run_program(shell: Shell, text: str, line: int) -> Ask | None:
     """Start what is no command of cmd.exe itself."""
-    marked, text = text, marks.shown(text)
+    marked, text = text, unknowns.shown(text)
     try:
         words = split(text)
     except CommandError as error:
@@ -63,7 +63,7 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
     if not words:
         return None
     tool = tool_of(words[0]).removesuffix(".com")
-    path = marks.plain(shell.look("path") or "")
+    path = unknowns.plain(shell.look("path") or "")
     if tool in PROGRAMS and "\\" not in words[0].text and "system32" not in path.lower():
         fix = "use a variable name other than PATH"
         why = needs_edit(f"{tool} is not found because the script sets PATH to '{path}'", fix)
@@ -112,7 +112,9 @@ def _unsupported(text: str, why: str = "") -> Reason:
 
 def _is_allowed(shell: Shell, text: str) -> bool:
     """Whether the allow-list has this command with its arguments."""
-    name, *arguments = (None if marks.UNKNOWN.search(word.text) else marks.plain(word.text) for word in split(text))
+    name, *arguments = (
+        None if unknowns.UNKNOWN.search(word.text) else unknowns.plain(word.text) for word in split(text)
+    )
     return name is not None and is_harmless(name, arguments, piped=shell.read is not None)
 
 
@@ -133,7 +135,7 @@ def alters(shell: Shell, text: str) -> bool:
     """Whether a program may change a registry, a service or the cluster."""
     words: list[Word] = []
     try:
-        words = split(marks.shown(text))
+        words = split(unknowns.shown(text))
         if not words:
             return False
         tool = tool_of(words[0]).removesuffix(".com")
@@ -147,7 +149,7 @@ def alters(shell: Shell, text: str) -> bool:
 def request(shell: Shell, text: str) -> Request | None:
     """What one of the known programs is asked for; None: it is none, or does not understand it."""
     try:
-        words = split(marks.shown(text))
+        words = split(unknowns.shown(text))
         known = tool_of(words[0]) in PROGRAMS
         return program(text, words, shell.surroundings.names, _files(shell)).request if known else None
     except CommandError:
@@ -383,7 +385,7 @@ def _shut_down_here(shell: Shell, stop: Command, line: int, *, restarts: bool) -
     """The script ends with the node that it runs on."""
     node, here = shell.node, shell.location(line)
     why = f"the script shuts down its own node, {node}, so the remaining commands do not run"
-    left = doubt.next_change(shell, why)
+    left = skipped.next_change(shell, why)
     shell.executed()
     shell.end(0, why)
     start = Command(f"{node} starts again", Tool.NET, OnNode(NodeVerb.START, node, FOREVER))

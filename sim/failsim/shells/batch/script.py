@@ -1,13 +1,13 @@
-"""A batch file as the world runs it: see `failsim.shells.machine`."""
+"""A batch file as the world runs it: see `failsim.shells.protocol`."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
-from failsim.shells.batch import doubt
-from failsim.shells.batch.running import Batch
+from failsim.shells.batch import skipped
+from failsim.shells.batch.interpreter import Batch
 from failsim.shells.batch.state import lines_of
-from failsim.shells.surroundings import Surroundings
+from failsim.shells.environment import Surroundings
 
 
 def script(text: str, surroundings: Surroundings) -> Batch:
@@ -17,4 +17,4 @@ def script(text: str, surroundings: Surroundings) -> Batch:
 
 def changes(text: str, surroundings: Surroundings) -> Iterable[tuple[int, str]]:
     """What would change something in a batch file, by its line, whether it comes to that or not."""
-    return doubt.changes(Batch(text, surroundings), lines_of(text))
+    return skipped.changes(Batch(text, surroundings), lines_of(text))

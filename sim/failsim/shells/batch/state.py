@@ -13,18 +13,18 @@ from typing import Any, Protocol, Self
 from msgspec import Struct
 from msgspec.structs import replace
 
-from failsim.batch_text import console_text
+from failsim.commands.requests import Command, CompareKeys, QueryKey
+from failsim.commands.side_effects import only_reads
 from failsim.history.account import Entry, Location, Status
-from failsim.scenario.command import Command, CompareKeys, QueryKey
-from failsim.scenario.side_effects import only_reads
-from failsim.shells.batch import expanding, marks, variables
+from failsim.shells.batch import expansion, unknowns, variables
 from failsim.shells.batch.account import GUESSED, NO_EVIDENCE, Account, Source
-from failsim.shells.batch.parsing import BLANK, For, Node, Plain
-from failsim.shells.disks import MOST_TEXT, Beside, Disks, Written, text_of, unreadable
+from failsim.shells.environment import Surroundings
+from failsim.shells.filesystem import MOST_TEXT, Beside, Disks, Written, text_of, unreadable
 from failsim.shells.inputs import Inputs
-from failsim.shells.machine import Answer, Ask, End, Enter, Machine, Note, PassOver, Say
+from failsim.shells.protocol import Answer, Ask, End, Enter, Machine, Note, PassOver, Say
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason, stopped
-from failsim.shells.surroundings import Surroundings
+from failsim.syntax.batch import BLANK, For, Node, Plain
+from failsim.syntax.batch_encoding import console_text
 from failsim.text import TextError
 
 DEEPEST = 200
@@ -251,7 +251,7 @@ class Shell:
         self.disks = Disks(surroundings.names.nodes)
         self.folders: tuple[str, ...] = ("",)
         self.texts: tuple[str, ...] = ()
-        self.unknowns: tuple[marks.Doubtful, ...] = ()
+        self.unknowns: tuple[unknowns.Doubtful, ...] = ()
         self.delayed = False
         self.answered = True
         self.out = self.errors = CONSOLE
@@ -303,7 +303,7 @@ class Shell:
 
     def end(self, status: int, why: str = "") -> Ask:
         """The script is over, perhaps in the middle: what it would have changed after that is said first."""
-        from failsim.shells.batch.doubt import next_change  # noqa: PLC0415 - it needs this
+        from failsim.shells.batch.skipped import next_change  # noqa: PLC0415 - it needs this
 
         reason = stopped(why)
         left = next_change(self, reason) if status else None
@@ -419,30 +419,30 @@ class Shell:
             return self.node
         if folded in variables.ASSUMED:
             value, why = variables.ASSUMED[folded]
-            return marks.assumed(value, self._number(marks.Doubtful(Reason(why, supply(name)))))
+            return unknowns.assumed(value, self._number(unknowns.Doubtful(Reason(why, supply(name)))))
         known = variables.KNOWN.get(folded)
         scripts = tuple(task.lines for task in self.stack if isinstance(task, Text))
         if known is not None or variables.is_own(folded, scripts) or _NAME.fullmatch(folded) is None:
             return known
         why = Reason(f"depends on %{name}%, which the script does not set", supply(name))
-        return marks.nothing(self._number(marks.Doubtful(why, "")))
+        return unknowns.nothing(self._number(unknowns.Doubtful(why, "")))
 
     def set(self, name: str, value: str) -> None:
         """Set a variable; without a value it is set no more."""
-        if len(value) > expanding.LONGEST:
-            raise expanding.LengthError
+        if len(value) > expansion.LONGEST:
+            raise expansion.LengthError
         self.variables = {**self.variables, name.lower(): (name, value)}
 
     def expand(self, text: str, letters: Letters) -> str:
         """A text as its command gets it, when it runs."""
-        text = expanding.letters(text, dict(letters))
-        return expanding.delayed(text, self.look) if self.delayed else text
+        text = expansion.letters(text, dict(letters))
+        return expansion.delayed(text, self.look) if self.delayed else text
 
     def unknown(self, why: str, alone: str | None = None, about: str = "") -> str:
         """A character for something that is not known. `why`: what has it in its text "depends on" this."""
-        return marks.unknown(self._number(marks.Doubtful(why, alone, about)))
+        return unknowns.unknown(self._number(unknowns.Doubtful(why, alone, about)))
 
-    def _number(self, doubtful: marks.Doubtful) -> int:
+    def _number(self, doubtful: unknowns.Doubtful) -> int:
         if doubtful not in self.unknowns:
             self.unknowns = (*self.unknowns, doubtful)
         return self.unknowns.index(doubtful)
@@ -525,7 +525,7 @@ class Shell:
 
         It inherits the variables whose values are known.
         """
-        known = {name: value for name, (_, value) in self.variables.items() if not marks.DOUBTFUL.search(value)}
+        known = {name: value for name, (_, value) in self.variables.items() if not unknowns.DOUBTFUL.search(value)}
         inputs = Inputs(arguments, "", known, self.surroundings.inputs.harmless)
         around = replace(self.surroundings, node=self.node, inputs=inputs)
         self.inner = other.script(text, around, collects=self.out != CONSOLE)
@@ -548,7 +548,7 @@ class Shell:
         Without `call` nothing more is read of the script that starts it.
         """
         words, given = call_words(command)
-        path = marks.plain(words[0]).strip('"') if words else ""
+        path = unknowns.plain(words[0]).strip('"') if words else ""
         for each in [path] if path.lower().endswith((".cmd", ".bat")) else [f"{path}.cmd", f"{path}.bat"]:
             content = self.content(each)
             if content is not None:
@@ -562,7 +562,7 @@ class Shell:
 
     def _leave_behind(self, started: str) -> None:
         """Read no more of the script that runs, if it is one, and say what would have come."""
-        from failsim.shells.batch.doubt import next_change  # noqa: PLC0415 - it needs this
+        from failsim.shells.batch.skipped import next_change  # noqa: PLC0415 - it needs this
 
         at = next((at for at in reversed(range(len(self.stack))) if isinstance(self.stack[at], Text)), None)
         script = None if at is None else self.stack[at]
@@ -600,7 +600,7 @@ class Shell:
     def say(self, text: str, line: int, command: str) -> Ask | None:
         """Print a line."""
         if self.out == CONSOLE:
-            return Say(marks.shown(command.strip()), marks.shown(text), self.label(line))
+            return Say(unknowns.shown(command.strip()), unknowns.shown(text), self.label(line))
         self.write(text, self.out)
         return None
 
@@ -616,16 +616,16 @@ class Shell:
 
     def keep(self, name: str, text: str, *, adds: bool = False) -> None:
         """A file has this text from now on; `adds`: besides what it held."""
-        from failsim.shells.batch.doubt import why  # noqa: PLC0415 - it needs this
+        from failsim.shells.batch.skipped import why  # noqa: PLC0415 - it needs this
 
         held = text_of(self.surroundings.held(name, self.disks, self.node)) if adds else None
         before = held or Written("")
-        written = Written(before.text + marks.plain(text), before.unknown or str(why(self, text)))
+        written = Written(before.text + unknowns.plain(text), before.unknown or str(why(self, text)))
         self.disks = self.disks.having(name, self.node, written)
 
     def content(self, name: str) -> str | None:
         """What a file holds, as far as that is known: one that the run has written, or one beside the script."""
-        name = marks.plain(name)
+        name = unknowns.plain(name)
         held = self.surroundings.held(name, self.disks, self.node)
         text = text_of(held)
         if isinstance(held, Beside) and not name.strip('"').lower().endswith(".ps1"):

@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
-from failsim.patterns import wildcard
-from failsim.shells.windows import ENVIRONMENT, FOLDER, OTHERWISE, UNSET, otherwise
+from failsim.shells.safe_patterns import wildcard
+from failsim.shells.windows_defaults import ENVIRONMENT, FOLDER, OTHERWISE, UNSET, otherwise
 
 KNOWN = {**ENVIRONMENT, "cd": FOLDER, "cmdcmdline": "cmd.exe", "cmdextversion": "2"}
 """The variables that are the same on every server, in small letters."""

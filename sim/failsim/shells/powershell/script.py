@@ -1,20 +1,20 @@
-"""A PowerShell script as the world runs it: see `failsim.shells.machine`."""
+"""A PowerShell script as the world runs it: see `failsim.shells.protocol`."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from failsim.shells.machine import Answer, Ask, Machine, PassOver
-from failsim.shells.powershell import doubt
-from failsim.shells.powershell.compiling import Compiler
-from failsim.shells.powershell.frames import Then, compared, copied
-from failsim.shells.powershell.launching import launch
-from failsim.shells.powershell.reading import Reader, version_of
-from failsim.shells.powershell.running import Running
-from failsim.shells.powershell.state import Shell
-from failsim.shells.powershell.values import Unknown, text_of
+from failsim.shells.environment import Surroundings
+from failsim.shells.powershell.library import skipped
+from failsim.shells.powershell.runtime.compiler import Compiler
+from failsim.shells.powershell.runtime.frames import Then, compared, copied
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import Unknown, text_of
+from failsim.shells.powershell.vm.interpreter import Running
+from failsim.shells.powershell.vm.startup import launch
+from failsim.shells.protocol import Answer, Ask, Machine, PassOver
 from failsim.shells.reasons import needs_edit
-from failsim.shells.surroundings import Surroundings
+from failsim.syntax.powershell.parser import Reader, version_of
 
 
 class Script:
@@ -109,7 +109,7 @@ def script(text: str, surroundings: Surroundings, *, collects: bool = False) -> 
 def changes(text: str, surroundings: Surroundings) -> list[tuple[int, str]]:
     """What would change something in a script, by its line, whether it comes to that or not. Raises SyntaxProblem."""
     shell = Running(Compiler(text).script(Reader(text).whole()), surroundings)
-    found = doubt.Survey(shell, shell.root).of(shell.code.whole)
+    found = skipped.Survey(shell, shell.root).of(shell.code.whole)
     return sorted(found.changes)
 
 

@@ -1,0 +1,78 @@
+"""`failsim audit`, `failsim collector`: what a real cluster looks like, and what its next failover would undo."""
+
+from __future__ import annotations
+
+import os
+import sys
+from importlib.resources import files
+from pathlib import Path
+
+import click
+
+from failsim.cli.exit_codes import fail
+from failsim.cli.options import as_json, examples
+from failsim.cli.output import print_json, write
+from failsim.inventory.audit import audit as run_audit
+from failsim.inventory.model import ClusterError
+from failsim.report.audit import show_audit
+from failsim.report.page.audit import audit_page
+from failsim.report.terminal import console
+from failsim.scenario.misplaced import SCENARIO_SUFFIXES, argument
+
+
+@click.command(
+    epilog=examples(
+        ("failsim audit cluster-NODE1", "audit a collected cluster"),
+        ("failsim audit cluster-NODE1 --page audit.html", "also write a web page"),
+        ("failsim audit cluster-NODE1.zip --json", "print JSON"),
+    )
+)
+@click.argument("cluster", metavar="CLUSTER")
+@click.option("--page", metavar="FILE", help="Also write the result to FILE as a web page.")
+@as_json
+def audit(cluster: str, page: str | None, as_json: bool) -> int:
+    """Find registry settings that the next failover will revert.
+
+    CLUSTER is the folder that the collector script writes (see 'failsim collector'), or a .zip of it. It can also be
+    a folder of files that you gathered yourself: a saved HKLM\\Cluster key, cluster cmdlet output, and registry
+    exports from each node.
+
+    Exit code 0 means no findings. Exit code 1 means that a change will be reverted, or that a checkpointed key is
+    missing. Exit code 3 means that the result is inconclusive (a node was not read, or two exports of one node
+    disagree), or that all findings are of a kind that may be intentional: differs, unprotected, shared or unsettled.
+    """
+    if Path(cluster).suffix.lower() in SCENARIO_SUFFIXES and not os.path.isdir(cluster):
+        typed = argument(cluster)
+        fail(
+            f"{cluster}: audit needs a folder collected from a real cluster (see 'failsim collector'); "
+            f"for a YAML file, use 'failsim run {typed}' or 'failsim runbook SCRIPT --cluster {typed}'"
+        )
+    try:
+        found = run_audit(cluster)
+    except ClusterError as error:
+        fail(str(error))
+    if page is not None:
+        write(page, audit_page(found).encode("ascii"))
+    if as_json:
+        print_json([found.to_json()])
+    else:
+        show_audit(found, console())
+    return found.exit_code
+
+
+@click.command(epilog=examples(("failsim collector --out collector.ps1", "")))
+@click.option("--out", metavar="FILE", help="Write the script to FILE instead of standard output.")
+def collector(out: str | None) -> None:
+    """Print a read-only PowerShell script that collects cluster data.
+
+    Run the script once, as an administrator, on one cluster node. It lists what it collects, masks values that look
+    like secrets, and writes a folder that you can review before you share it. Pass that folder to 'failsim audit' or
+    to 'failsim runbook --cluster'.
+    """
+    script = files("failsim").joinpath("data", "collector.ps1").read_text(encoding="ascii")
+    data = "\r\n".join(script.splitlines()).encode() + b"\r\n"  # whoever wants to read it first opens it in Notepad
+    if out is None:
+        click.echo(data, nl=False)
+        sys.stdout.flush()
+    else:
+        write(out, data)

@@ -1,0 +1,51 @@
+"""`failsim demo`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import partial
+from importlib.resources import files
+from pathlib import Path
+
+import click
+
+from failsim.api import loads, run
+from failsim.cli import options, output
+from failsim.cli.exit_codes import fail
+from failsim.judge.verdict import Verdict
+from failsim.report.demo import play
+from failsim.report.page import comparison, write
+from failsim.report.terminal import console
+
+
+@click.command(
+    epilog=options.examples(
+        ("failsim demo", "run the demo"),
+        ("failsim demo --pause", "wait before showing the fix"),
+        ("failsim demo --scenario my.yaml", "also save the scenario"),
+    )
+)
+@click.option(
+    "--page", metavar="FILE", default="failsim-demo.html", show_default=True, help="Write the web page to FILE."
+)
+@click.option("--scenario", metavar="FILE", help="Save the demo's scenario to FILE as a starting point.")
+@click.option("--pause", is_flag=True, help="Wait for a key before showing the fix (only in a terminal).")
+def demo(page: str, scenario: str | None, pause: bool) -> int:
+    """Show how a registry change gets lost, and how to keep it. No input files are needed."""
+    if scenario is not None:
+        if Path(scenario).exists():
+            fail(f"{scenario}: file already exists; choose another name")
+        output.write(scenario, _scenario().encode("utf-8"))
+
+    def side_by_side(verdicts: Mapping[str, Verdict]) -> str:
+        try:
+            return f"To step through both runs, open this page in a browser: {write(comparison(verdicts), page)}"
+        except OSError as error:  # the story is told all the same
+            return f"Could not write the web page {page}: {error.strerror}. Use --page to choose another path."
+
+    wait = partial(click.pause, "Press any key to see the fix...") if pause else None
+    return 0 if play(console(), _scenario, lambda text: run(loads(text)), side_by_side, scenario, wait) else 1
+
+
+def _scenario() -> str:
+    return files("failsim").joinpath("data", "offline-edit.yaml").read_text(encoding="utf-8")

@@ -1,0 +1,156 @@
+"""How a call ends: its status, and one line on standard error where something is wrong; never a traceback."""
+
+from __future__ import annotations
+
+import errno
+import os
+import sys
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Any, NoReturn
+
+import click
+
+from failsim.judge.result import exit_code
+from failsim.overwrite_guard import OverwriteError, protecting
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator, Sequence
+
+    from failsim.judge.verdict import Verdict
+
+INTERRUPTED = "failsim: interrupted: there is no result; run the command again to start over"
+"""What is said of a command that has nothing of its own to say."""
+
+
+NO_MEMORY = "failsim: out of memory; use a smaller input, or a computer with more memory"
+
+PIPE_CLOSED = 128 + 13
+"""What a shell says of a program that SIGPIPE ended: neither that expectations hold nor that one fails."""
+
+
+class Ending(click.Group):
+    """A wrong call is one line and status 2, like every other wrong input."""
+
+    def main(self, args: Sequence[str] | None = None, *rest: Any, **kwargs: Any) -> NoReturn:
+        kwargs["standalone_mode"] = False
+        given = list(sys.argv[1:] if args is None else args)
+        end = given.index("--") if "--" in given else len(given)
+        given[:end] = ["--help" if word in ("/?", "-?") else word for word in given[:end]]
+        if args is None:  # click reads sys.argv itself, and expands its wildcards on Windows
+            sys.argv[1:] = given
+        for name in ("stdout", "stderr"):  # closed by whoever started us: there is nobody to tell anything
+            if getattr(sys, name) is None:
+                setattr(sys, name, open(os.devnull, "w", encoding="utf-8"))  # noqa: SIM115 - as long as the process
+        try:
+            with protecting(), _ending_at_closed_pipe():
+                status = super().main(None if args is None else given, *rest, **kwargs)
+                sys.stdout.flush()
+        except OverwriteError as error:
+            fail(str(error))
+        except click.exceptions.NoArgsIsHelpError as error:
+            click.echo(error.ctx.get_help())
+            sys.exit(0)
+        except click.ClickException as error:
+            context = getattr(error, "ctx", None)
+            called = "failsim" if context is None else context.command_path
+            message = _usage_message(error, given[:end])
+            fail(f"failsim: {message}{' See' if message.endswith('?') else '; see'} '{called} --help'")
+        except click.Abort:
+            _interrupted(INTERRUPTED)
+        except MemoryError:
+            fail(NO_MEMORY)
+        except OSError as error:
+            _write_nowhere()
+            fail(f"failsim: standard output cannot be written: {error.strerror}; redirect it to another location")
+        sys.exit(status if isinstance(status, int) else 0)
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        with _ending_at_closed_pipe():  # --help and --version print here
+            return super().parse_args(ctx, args)
+
+    def invoke(self, ctx: click.Context) -> Any:
+        # Before click sees them: it would write an empty line for Ctrl-C, and exit with 1 for a closed pipe.
+        with ending_with(INTERRUPTED), _ending_at_closed_pipe():
+            return super().invoke(ctx)
+
+
+def meant_option(word: str, ctx: click.Context) -> str | None:
+    """The option that a word in PowerShell style names: `--any-owner` for `-AnyOwner`."""
+    names = (name for each in ctx.command.get_params(ctx) for name in each.opts if name.startswith("--"))
+    typed = word.replace(":", "=").partition("=")[0].replace("-", "").lower()
+    single_dash = word.startswith("-") and not word.startswith("--")
+    return next((name for name in names if single_dash and name.replace("-", "") == typed), None)
+
+
+def _usage_message(error: click.ClickException, words: Sequence[str]) -> str:
+    """Click's message, unless it split a word such as `-Seed` into one-letter options."""
+    if isinstance(error, click.NoSuchOption) and error.ctx is not None and not error.option_name.startswith("--"):
+        for word in words:
+            if option := meant_option(word, error.ctx):
+                return f"unknown option {word!r}; did you mean '{option}'?"
+    if isinstance(error, click.NoSuchOption) and error.option_name == "--cluster":
+        return "this command has no --cluster option; to check a script, use 'failsim runbook SCRIPT --cluster FILE'"
+    return error.format_message().rstrip(".")
+
+
+@contextmanager
+def _ending_at_closed_pipe() -> Iterator[None]:
+    """Exit silently when the reader of standard output has gone. Windows reports that as EINVAL."""
+    try:
+        yield
+    except OSError as error:
+        on_windows = os.name == "nt" and error.errno == errno.EINVAL and error.filename is None
+        if not (isinstance(error, BrokenPipeError) or on_windows):
+            raise
+        _write_nowhere()
+        sys.exit(PIPE_CLOSED)
+
+
+def _write_nowhere() -> None:
+    """Let what is left in standard output's buffer vanish, since it is flushed once more at exit."""
+    os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
+
+
+@contextmanager
+def ending_with(line: str | Callable[[], str]) -> Iterator[None]:
+    """What Ctrl-C may interrupt, and the line that then says what is complete and what to do."""
+    try:
+        yield
+    except KeyboardInterrupt:
+        _interrupted(line if isinstance(line, str) else line())
+
+
+def _interrupted(line: str) -> NoReturn:
+    note(line)
+    sys.exit(130)
+
+
+def fail(line: str) -> NoReturn:
+    """One line on standard error, status 2."""
+    note(line)
+    sys.exit(2)
+
+
+def note(line: str) -> None:
+    """One line on standard error."""
+    text = " ".join(line.split())
+    encoding = sys.stderr.encoding or "ascii"
+    print(text.encode(encoding, "replace").decode(encoding), file=sys.stderr)
+
+
+def status(verdicts: Sequence[Verdict]) -> int:
+    """0, or 1 where an expectation fails.
+
+    3 where a run left the choices that it was to take, which is said, or did not run all that it was to.
+    """
+    for verdict in verdicts:
+        if verdict.diverged is not None:
+            note(f"{verdict.file or verdict.begin.scenario}: the replay diverged: {verdict.diverged}")
+    if any(verdict.diverged is not None for verdict in verdicts):
+        return 3
+    return status_of(*(verdict.passed for verdict in verdicts))
+
+
+def status_of(*passed: bool | None) -> int:
+    """1 where anything has failed, else 3 where anything is not decided, else 0."""
+    return exit_code(*passed)

@@ -1,0 +1,344 @@
+"""`failsim sweep`, `check` and `blame`: many runs of one scenario."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from contextlib import nullcontext
+from typing import Any
+
+import click
+
+from failsim import api
+from failsim.checkpoint.policy import Policy
+from failsim.cli import options
+from failsim.cli.exit_codes import fail, note, status_of
+from failsim.cli.options import load, runs_of
+from failsim.cli.output import print_json, write
+from failsim.explore.blame import SCHEDULES
+from failsim.explore.check import Check, Enough
+from failsim.explore.check import check as run_check
+from failsim.explore.checker.search import AT_MOST, HISTORIES, USUAL, Reduction
+from failsim.explore.lossmap import LossMap, MapError, loss_map
+from failsim.explore.runs.executors import DaskError
+from failsim.explore.runs.executors import dask as on_dask
+from failsim.explore.sampling.journal import RecordError
+from failsim.explore.sweep import SweepError
+from failsim.judge.result import decide, exit_code
+from failsim.report.blame import masked, show_blame
+from failsim.report.check import EVERY_TIMING, show_check
+from failsim.report.explored import conclude
+from failsim.report.lossmap import fates_on, show_map
+from failsim.report.page import exploration
+from failsim.report.progress import drawn, searching
+from failsim.report.summary import counted
+from failsim.report.sweep import show_sweep
+from failsim.report.terminal import console
+from failsim.scenario.model import Scenario
+from failsim.scenario.times import format_time
+
+verbose_option = click.option("--verbose", is_flag=True, help="Also print long replay tokens.")
+
+
+@click.command(
+    epilog=options.examples(
+        ("failsim sweep my.yaml --seeds 1000", "estimate how often a change is lost"),
+        ("failsim sweep my.yaml --seeds 1000000 --out runs", "save progress, to resume later"),
+    )
+)
+@click.argument("scenario")
+@click.option("--seeds", type=click.IntRange(min=1), required=True, metavar="N", help="Run seeds 0 to N-1.")
+@options.policy
+@options.profile
+@options.until_each
+@options.jobs
+@click.option("--dask", metavar="ADDRESS", help="Run on the Dask cluster with this scheduler address.")
+@click.option("--out", metavar="DIR", help="Save progress in DIR. Run the same command again to resume.")
+@click.option("--guided", is_flag=True, help="Favor nearly simultaneous events, to find rare outcomes sooner.")
+@click.option("--page", metavar="FILE", help="Write an HTML report with the first run of each outcome.")
+@verbose_option
+@options.as_json
+def sweep(
+    scenario: str,
+    seeds: int,
+    policy: Policy | None,
+    profile: str | None,
+    until: int | None,
+    jobs: int | None,
+    dask: str | None,
+    out: str | None,
+    guided: bool,
+    page: str | None,
+    verbose: bool,
+    as_json: bool,
+) -> int:
+    """Run a scenario with many random timings and count the outcomes.
+
+    Each seed picks the times in 'between:' ranges, the order of simultaneous events, and the faults under 'may:'. The
+    result shows how often each outcome occurs, with an exact 95% confidence interval and the first seed that produced
+    it. To repeat seed 17, use 'failsim run --seed 17'.
+
+    With --guided, the percentages are not probabilities, and 'run --seed' does not repeat a run. Use the replay token
+    instead; --json lists one for every outcome.
+
+    Exit code: 0 if every run meets the scenario's expectations, 1 if any run does not, 3 if inconclusive.
+    """
+    if dask is not None and jobs is not None:
+        raise click.UsageError("--dask and --jobs cannot be used together")
+    found = load(scenario, profile)
+    done = 0
+    try:
+        with (
+            runs_of(found),
+            nullcontext((None, jobs)) if dask is None else on_dask(dask) as (executor, many),
+            drawn("runs") as draw,
+        ):
+
+            def progress(finished: int, of: int) -> None:
+                nonlocal done
+                done = finished
+                draw(finished, of)
+
+            result = api.sweep(
+                found,
+                seeds=seeds,
+                policy=policy,
+                until=until,
+                executor=executor,
+                jobs=many,
+                out=out,
+                guided=guided,
+                progress=progress,
+            )
+    except (DaskError, SweepError) as error:
+        fail(f"failsim: {error}")
+    except RecordError as error:
+        fail(str(error))
+    except KeyboardInterrupt:
+        kept = f"saved in {out}; run the same command to resume" if out else "use --out DIR to save progress"
+        note(f"{scenario}: interrupted after {done:,} of {seeds:,} runs; {kept}")
+        return 130
+    document = result.to_json()
+    if page is not None:
+        _write_page(page, document, found)
+    if as_json:
+        print_json([document])
+    else:
+        tokens = [share.replay for share in result.failing.values()]
+        show_sweep(document, tokens, found.expect, console(), verbose=verbose)
+    return status_of(result.passed)
+
+
+@click.command(
+    epilog=options.examples(
+        ("failsim blame my.yaml", "find a fix for each lost change"),
+        ("failsim blame my.yaml --seed 17", "do that for seed 17 of a sweep"),
+    )
+)
+@click.argument("scenario")
+@click.option("--seed", type=int, help="Analyze the run with this seed.")
+@options.policy
+@options.profile
+@options.until_each
+@click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="Verify with up to N timings (default: 1000).")
+@options.as_json
+def blame(
+    scenario: str,
+    seed: int | None,
+    policy: Policy | None,
+    profile: str | None,
+    until: int | None,
+    at_most: int | None,
+    as_json: bool,
+) -> int:
+    """Find the smallest fix for each lost change.
+
+    Reruns the scenario with a different node, a different time, an extra command or another setting, starting with the
+    smallest difference. Times are exact to the microsecond. If the scenario's timing can vary, a fix that works for
+    every timing is preferred.
+
+    Exit code: 0 if every loss has a fix, 1 if one has none, 3 if a command could not be analyzed.
+    """
+    loaded = load(scenario, profile)
+    with runs_of(loaded):
+        verdict = api.run(loaded, seed=seed, policy=policy, until=until)
+    found = api.blame(loaded, seed=seed, policy=policy, until=until, at_most=at_most or SCHEDULES)
+    documents = {label: None if cure is None else cure.to_json() for label, cure in found.items()}
+    if as_json:
+        print_json([documents])
+    else:
+        show_blame(verdict, documents, console())
+    uncured = [label for label, cure in found.items() if cure is None]
+    return exit_code(decide(failures=[*uncured, *masked(verdict)], unresolved=verdict.unresolved))
+
+
+@click.command(
+    epilog=options.examples(
+        ("failsim check my.yaml", "find out whether any timing loses a change"),
+        ("failsim check my.yaml --page check.html", "write a report for the approver"),
+        ("failsim check my.yaml --map port --map step/2", "show at which times the change is lost"),
+    )
+)
+@click.argument("scenario")
+@click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="Stop after N timings (default: 100000).")
+@options.within
+@options.jobs_searching
+@options.searched
+@options.policy
+@options.profile
+@options.until_each
+@click.option(
+    "--map",
+    "windows",
+    multiple=True,
+    metavar="WINDOW",
+    help="Show the times in WINDOW at which a change is lost. Use it twice for a two-dimensional map.",
+)
+@click.option("--page", metavar="FILE", help="Write an HTML report with the simplest run for each outcome.")
+@verbose_option
+@options.as_json
+def check(
+    scenario: str,
+    at_most: int | None,
+    within: int | None,
+    jobs: int | None,
+    search: str,
+    policy: Policy | None,
+    profile: str | None,
+    until: int | None,
+    windows: tuple[str, ...],
+    page: str | None,
+    verbose: bool,
+    as_json: bool,
+) -> int:
+    """Check a scenario against every possible timing.
+
+    Covers every time in each 'between:' range to the microsecond, every order of simultaneous events, and the faults
+    under 'may:' at any moment. Timings that behave the same are counted once. For each outcome, the result shows the
+    simplest timing that produces it.
+
+    To check a script or a ticket, use 'failsim runbook --check'.
+
+    --map prints a map of the outcomes by time instead of the list of outcomes. With --page, failsim produces both the
+    list and the map. WINDOW names a time range in one of these forms (numbers start at 1):
+
+    \b
+      port        the step with the label 'port'
+      step/2      the second step
+      may/1/at/1  the time of the first fault under 'may:', first occurrence
+      checkpoint_save/Spooler/00000001/1
+                  the duration of the first save of Spooler's checkpoint
+                  00000001 (the last number counts the saves)
+
+    Exit code: 0 if every timing meets the scenario's expectations, 1 if one does not, 3 if inconclusive.
+    """
+    found = load(scenario, profile)
+    with runs_of(found):
+        result = None
+        if page is not None or not windows:
+            how = HISTORIES if search == "histories" else USUAL
+            result = search_all(found, policy, until, at_most or AT_MOST, jobs or 1, within, how)
+        stopped = result is not None and result.interrupted
+        drawing = _map(found, windows, policy, until, at_most or AT_MOST) if windows and not stopped else None
+    if as_json:
+        documents = [each.to_json() for each in (result, drawing) if each is not None]
+        print_json([{**documents[0], **({"map": documents[1]} if len(documents) > 1 else {})}])
+    else:
+        _show(found, result, drawing, verbose=verbose)
+    if page is not None and result is not None:
+        _write_page(page, result.to_json(), found, None if drawing is None else drawing.to_json())
+    for each in (result, drawing):
+        if each is not None and each.interrupted:
+            return interrupted(scenario, each)
+    return status_of(*(each.passed for each in (result, drawing) if each is not None))
+
+
+def search_all(
+    scenario: Scenario,
+    policy: Policy | None,
+    until: int | None,
+    at_most: int,
+    jobs: int,
+    within: int | None = None,
+    reductions: frozenset[Reduction] = USUAL,
+    since: float | None = None,
+) -> Check:
+    """Every schedule, for no longer than so many microseconds; what was found so far is told meanwhile.
+
+    `since`: when that time began, for a search that is one of several; by default now.
+    """
+    begun = time.monotonic() if since is None else since
+    with searching() as (told, draw):
+
+        def progress(done: int, left: int) -> None:
+            draw(done, left)
+            if within is not None and time.monotonic() - begun > within / 1_000_000:
+                raise Enough(f"--within {format_time(within)} was reached")
+
+        return run_check(
+            scenario,
+            policy=policy,
+            until=until,
+            at_most=at_most,
+            jobs=jobs,
+            reductions=reductions,
+            progress=progress,
+            news=lambda come_to: told((label, "+".join(fates)) for label, fates, _ in come_to.writes),
+        )
+
+
+def interrupted(name: str, found: Check | LossMap) -> int:
+    """Say what is complete of what Ctrl-C ended; the status of the call."""
+    note(f"{name}: interrupted after {counted(found.schedules, 'timing')}; the check is incomplete")
+    return 130
+
+
+def _map(
+    scenario: Scenario, windows: tuple[str, ...], policy: Policy | None, until: int | None, at_most: int
+) -> LossMap:
+    try:
+        with drawn("timings") as draw:
+            return loss_map(
+                scenario,
+                windows,
+                policy=policy,
+                until=until,
+                at_most=at_most,
+                progress=lambda done, left: draw(done, done + left),
+            )
+    except MapError as error:
+        fail(f"{scenario.file}: {error}")
+
+
+def _show(scenario: Scenario, result: Check | None, drawing: LossMap | None, *, verbose: bool) -> None:
+    """Print the map, the check, or both. The last line is about both, like the exit code."""
+    out, expect = console(), scenario.expect
+    mapped = None if drawing is None else drawing.to_json()
+    if drawing is not None and drawing.parts:
+        cells = drawing.cells(max(20, min(60, out.width - 4)), 24)
+        show_map(drawing.to_json(), cells, expect, out, overlapping=drawing.overlapping)
+    if result is not None:
+        document = result.to_json()
+        if mapped is not None:
+            out.print()
+            if status_of(result.passed, mapped["passed"]) != status_of(result.passed):
+                document |= {key: mapped[key] for key in ("passed", "failures", "left")}
+        show_check(document, lambda token: api.replay(token, scenario), out, expect, verbose=verbose)
+    elif mapped is not None:
+        conclude(mapped, fates_on(mapped), expect, EVERY_TIMING, out)
+
+
+def _write_page(
+    name: str, document: Mapping[str, Any], scenario: Scenario, loss_map: Mapping[str, Any] | None = None
+) -> None:
+    """The web page of a sweep or a check, from its JSON document, with the run that each outcome names."""
+    shares = [*document["writes"].values(), {"anomalies": document["anomalies"]}]
+    outcomes = [
+        outcome
+        for each in shares
+        for kind in ("fates", "causes", "anomalies")
+        for outcome in each.get(kind, {}).values()
+    ]
+    tokens = dict.fromkeys([*(outcome["replay"] for outcome in outcomes), document.get("counterexample")])
+    runs = {token: api.replay(token, scenario) for token in tokens if token}
+    write(name, exploration(document, runs, loss_map=loss_map).encode("ascii"))

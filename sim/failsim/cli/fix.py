@@ -1,0 +1,166 @@
+"""`failsim runbook --fix`: the corrected text, or one whose first line says that it is none."""
+
+from __future__ import annotations
+
+import difflib
+import os
+import re
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+
+import click
+
+from failsim import api
+from failsim.checkpoint.policy import Policy
+from failsim.cli.exit_codes import fail, note, status_of
+from failsim.cli.output import as_checked, write
+from failsim.cli.procedure_input import read_procedure
+from failsim.explore.check import Check
+from failsim.explore.repair.autofix import Correction, correction, shell_of
+from failsim.judge.conditions import OwnerCondition
+from failsim.judge.verdict import Verdict
+from failsim.judge.warnings import of_another_cluster
+from failsim.overwrite_guard import check_output
+from failsim.procedure.load import taken_for_talk
+from failsim.report.findings import NOT_REACHED, NOT_RUN, WARNING, as_lines, findings, notes
+from failsim.report.ignored_sentences import talk_as_lines, without
+from failsim.report.result_lines import check_summary, procedure_summary
+from failsim.report.summary import WORDS
+from failsim.scenario.model import Scenario
+from failsim.syntax.procedure_file import Saved, read_saved
+from failsim.syntax.yaml_document import one_line
+from failsim.text import WESTERN
+
+_SIGNS = {"cmd": "@rem", "powershell": "#", "prose": "//"}
+_MARKED = re.compile(r"\A(?:@rem|#|//) NOT (?:CORRECTED|VERIFIED|DECIDED|PROVED)\b.*\n")
+"""The first line of a text that is no correction."""
+_SIGNED = re.compile(r"^# SIG # Begin signature block", re.MULTILINE)
+
+
+def fix_options(command: Callable[..., int]) -> Callable[..., int]:
+    """Add --fix, --out and --diff to a command, which receives them as `fixes`, `fix_out` and `diff`."""
+    for option in (
+        click.option("--diff", is_flag=True, help="With --fix: print a unified diff instead of the corrected script."),
+        click.option("--out", "fix_out", metavar="FILE", help="With --fix: write the corrected script to FILE."),
+        click.option("--fix", "fixes", is_flag=True, help="Verify and print a corrected script."),
+    ):
+        command = option(command)
+    return command
+
+
+def fix(
+    file: str,
+    text: bytes | None,
+    rehearse: Callable[[str], Scenario],
+    policy: Policy | None,
+    explored: Callable[[str], Check] | None,
+    *,
+    owners: Callable[[str], Sequence[OwnerCondition]],
+    code_page: int = WESTERN,
+    out: str | None = None,
+    diff: bool = False,
+) -> int:
+    """Print the corrected text, encoded as the input is, and return the exit code.
+
+    If the text still fails or is inconclusive, its first line says so. `rehearse` builds the scenario of a text.
+    `explored` checks every schedule of a text, if it is to be proved. `owners` finds the owners that its pass needs.
+    """
+    data = read_procedure(file)[1] if text is None else text
+    saved = read_saved(data, file, code_page)
+    given = _MARKED.sub("", saved.text)
+    if out is not None:
+        check_output(Path(out))  # before the search, which can take long
+    result = correction(given, rehearse, policy)
+    made, verdict = result.text, result.verdict
+    said, passed, told = _left(verdict), verdict.passed, list[str]()
+    conditions = owners(made) if passed else ()
+    summary = procedure_summary(verdict, conditions)
+    if explored is not None and not said:
+        checked = explored(made)
+        told = [f"{file}: --check: {line}" for line in checked.failures or checked.left]
+        passed, summary = checked.passed, check_summary(as_checked(checked), {}, conditions)
+        said = "" if passed else "NOT VERIFIED: --check did not pass, so a change may still be lost"
+    if said:
+        made = f"{_SIGNS[shell_of(rehearse(made))]} {said}\n{made}"
+    # Findings name the input file and its line numbers, unless the fix has changed the text.
+    cited, name = (saved.text, file) if result.text == given else (made, out or f"{file} (corrected)")
+    if cited != result.text:
+        verdict = api.run(rehearse(cited), policy=policy)
+    _deliver(file, data, saved, made, out, diff=diff)
+    for line in (*saved.remarks, *(f"{file}: {each}" for each in _summary(result, saved, made))):
+        note(one_line(line))
+    talk = without(taken_for_talk(rehearse(cited)), verdict.unresolved)
+    found = (*findings(verdict), *notes(verdict.assumptions))
+    for line in (*talk_as_lines(talk, name), *as_lines(found, name), *told):
+        note(line)
+    keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values()) if result.text != given else ()
+    for other in dict.fromkeys(of_another_cluster(verdict.begin, key) for key in keys):
+        if other is not None:  # to protect it here may be worse than to lose it
+            note(f"{file}: {other}")
+    note(f"{WORDS[passed]}: {'with the fix, ' * (result.text != given)}{summary}")
+    return status_of(passed)
+
+
+def _deliver(file: str, data: bytes, saved: Saved, made: str, out: str | None, *, diff: bool) -> None:
+    """Write the text or its diff. A terminal gets characters; a file or a pipe gets the input's encoding."""
+    try:
+        encoded = data if made == saved.text and not saved.is_mail else saved.encode(made)
+    except UnicodeEncodeError as error:
+        character = error.object[error.start]
+        fail(f"{file}: this file's encoding cannot store {character!r}, which the fix needs; save the file as UTF-8")
+    if out is not None:
+        write(out, encoded)
+    if diff:
+        _print(_diff(file, out or file, saved.text, made), _diff_bytes(file, out or file, saved, made, data, encoded))
+    elif out is None:
+        _print(made if made.endswith("\n") else f"{made}\n", encoded)
+
+
+def _print(text: str, data: bytes) -> None:
+    if sys.stdout.isatty():
+        encoding = sys.stdout.encoding or "ascii"
+        click.echo(text.encode(encoding, "replace").decode(encoding), nl=False)
+    else:
+        click.echo(data, nl=False)
+
+
+def _diff(old_name: str, new_name: str, old: str, new: str) -> str:
+    before, after = (re.findall(r"[^\n]*\n|[^\n]+", text) for text in (old, new))
+    lines = difflib.unified_diff(before, after, old_name, new_name)
+    return "".join(line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n" for line in lines)
+
+
+def _diff_bytes(old_name: str, new_name: str, saved: Saved, made: str, old: bytes, new: bytes) -> bytes:
+    """A diff of the bytes, which `patch` can apply; in UTF-8 if the file's lines do not end with the byte LF."""
+    if saved.is_mail or saved.encoding.startswith("utf-16") or "\r" in saved.endings:
+        return _diff(old_name, new_name, saved.text, made).encode("utf-8", "replace")
+    texts = (each.decode("latin-1") for each in (os.fsencode(old_name), os.fsencode(new_name), old, new))
+    return _diff(*texts).encode("latin-1")
+
+
+def _summary(result: Correction, saved: Saved, made: str) -> Iterator[str]:
+    """The summary of the fix or the reason for refusing one, and any steps needed before using the text."""
+    yield from (f"fix: {each}" for each in result.summary)
+    if result.refusal:
+        yield f"no safe fix: {result.refusal}"
+    elif result.verdict.passed and made == saved.text:
+        yield "no fix is needed; the procedure is unchanged"
+    if made != saved.text and _SIGNED.search(saved.text):
+        yield "the change invalidates the script's signature; sign it again with Set-AuthenticodeSignature"
+    if saved.needs_mark(made):
+        yield "added a UTF-8 byte order mark, because the fix contains characters that are not ASCII"
+    if saved.is_mail:
+        yield "the output is the decoded text of the email in UTF-8, not an email file"
+
+
+def _left(verdict: Verdict) -> str:
+    """What a text that has been corrected as far as possible still loses, or nobody knows; empty: nothing."""
+    if verdict.passed:
+        return ""
+    ignored = (WARNING, NOT_REACHED) if verdict.passed is None else (WARNING, NOT_REACHED, NOT_RUN)
+    numbers = sorted({each.location.main_line + 1 for each in findings(verdict) if each.rule not in ignored})
+    lines = f"line{'s' * (len(numbers) > 1)} {', '.join(map(str, numbers))}"
+    if verdict.passed is False:
+        return f"NOT CORRECTED. Do not run this text: {lines} would still fail or be reverted"
+    return f"NOT VERIFIED: {lines} of this text could not be analyzed, so a change may still be lost"

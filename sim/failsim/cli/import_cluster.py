@@ -1,0 +1,82 @@
+"""`failsim import`: a scenario of a real cluster, for `--cluster` too."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import click
+
+from failsim.api import scenario_imported, write_imported
+from failsim.cli import options
+from failsim.cli.exit_codes import fail, note
+from failsim.cli.output import say_written
+from failsim.cluster.profile import Profile
+from failsim.inventory.archive import is_collected
+from failsim.inventory.model import ClusterError
+from failsim.inventory.reader import read_cluster
+from failsim.inventory.to_scenario import imported
+from failsim.scenario.loader import load
+from failsim.scenario.model import Scenario
+from failsim.syntax.yaml_document import ScenarioError, one_line
+
+
+def load_cluster(name: str, profile: str | None = None) -> Scenario:
+    """The scenario that `--cluster` names: a file of ours, or a real cluster as it was collected."""
+    if not is_collected(Path(name)):
+        return options.load(name, profile)
+    try:
+        cluster = read_cluster(name)
+        if lost := [each.name for each in cluster.resources if each.checkpoints and not cluster.runs(each)]:
+            raise ClusterError(
+                f"{name}: cannot determine the owner node of resource '{lost[0]}'; add a file with the output of "
+                "'Get-ClusterResource | ConvertTo-Json'"
+            )
+        found = imported(cluster, "registry")
+        scenario = scenario_imported(found)
+    except ClusterError as error:
+        fail(str(error))
+    except ScenarioError as error:
+        fail(f"{name}: cannot convert the cluster to a scenario: {error.problem}")
+    for line in found.notes:
+        note(one_line(line))
+    return scenario if profile is None else scenario.under(Profile(profile))
+
+
+@click.command(
+    "import", epilog=options.examples(("failsim import cluster-NODE1 --out my.yaml", "then: failsim run my.yaml"))
+)
+@click.argument("cluster", metavar="CLUSTER")
+@click.option("--out", metavar="FILE", required=True, help="The scenario file to create (.yaml).")
+def import_(cluster: str, out: str) -> None:
+    """Convert collected cluster data to a scenario file.
+
+    CLUSTER is the folder that the collector script writes, or any other input that 'failsim audit' accepts. The
+    scenario has the cluster's roles on their current owner nodes, and each node's registry. Add steps to it, or pass
+    it to 'failsim runbook --cluster'.
+
+    The registry data is written to .reg files in a folder named after FILE. Omissions and assumptions are listed on
+    standard error and under 'about' in the scenario.
+    """
+    path = Path(out)
+    folder = path.with_suffix("")
+    if path.suffix not in (".yaml", ".yml"):
+        fail(f"{out}: the file name must end in .yaml or .yml, such as {folder.name}.yaml")
+    for each in (path, folder):
+        if each.exists() or each.is_symlink():
+            fail(f"{each}: already exists; choose another name for --out")
+    try:
+        found = imported(read_cluster(cluster), folder.name)
+        with TemporaryDirectory(prefix="failsim-") as trial:  # what cannot be loaded is not written
+            write_imported(found, Path(trial, path.name))
+            load(Path(trial, path.name))
+        write_imported(found, path)
+    except ClusterError as error:
+        fail(str(error))
+    except ScenarioError as error:
+        fail(f"{cluster}: cannot convert the cluster to a scenario: {error.problem}")
+    except OSError as error:
+        fail(f"{out}: cannot write the file: {error.strerror}; check that the folder exists and is writable")
+    for line in found.notes:
+        note(one_line(line))
+    say_written(out)

@@ -1,0 +1,94 @@
+"""`failsim replay`: a run that was found, again."""
+
+from __future__ import annotations
+
+import click
+
+from failsim import api
+from failsim.cli import options
+from failsim.cli.exit_codes import fail, note, status
+from failsim.cli.options import load
+from failsim.cli.output import print_json, print_verdict, write_history
+from failsim.cli.output import write as write_file
+from failsim.explore.runs.rerun import is_other, scenario_of
+from failsim.explore.runs.token import TokenError, unpack
+from failsim.explore.shrink import Shrunk
+from failsim.explore.shrinker.target import ShrinkError
+from failsim.judge.verdict import Verdict
+from failsim.scenario.model import Scenario
+from failsim.syntax.yaml_document import ScenarioError
+
+
+@click.command(
+    epilog=options.examples(
+        ("failsim replay fs1-ND9T...", "repeat the run"),
+        ("failsim replay fs1-ND9T... my.yaml", "if the file has moved"),
+        ("failsim replay fs1-ND9T... --shrink --out lost.yaml", "minimize the scenario"),
+    )
+)
+@click.argument("token", metavar="TOKEN")
+@click.argument("scenario", required=False)
+@options.verdict_as_json
+@options.history
+@click.option("--shrink", is_flag=True, help="Print the smallest scenario that has the same result.")
+@click.option(
+    "--write", metavar="LABEL", help="With --shrink: the label or ID of the change whose outcome must be preserved."
+)
+@click.option("--out", metavar="FILE", help="With --shrink: write the scenario to FILE, and show its run.")
+@click.option("--verbose", is_flag=True, help="Also show membership and witness events.")
+def replay(
+    token: str,
+    scenario: str | None,
+    as_json: bool,
+    history: str | None,
+    shrink: bool,
+    write: str | None,
+    out: str | None,
+    verbose: bool,
+) -> int:
+    """Repeat a run exactly from its replay token.
+
+    'failsim check', 'failsim sweep' and the pytest plugin print a replay token for a failing run. Pass SCENARIO if the
+    scenario file has moved since then. If the scenario or failsim has changed and the run no longer matches, failsim
+    reports the first difference and exits with code 3.
+
+    --shrink removes steps, faults, nodes, resources, registry values and delays as long as the same expectation
+    still fails. If none failed, it preserves the outcome of the first change that was lost or left on only one node.
+    If there is no such change, it preserves another reported problem, such as a service that read an outdated value.
+    """
+    if not shrink and (write is not None or out is not None):
+        raise click.UsageError("--write and --out require --shrink")
+    try:
+        recipe = unpack(token)
+        found = scenario_of(recipe) if scenario is None else load(scenario)
+    except TokenError as error:
+        fail(f"failsim: {error}")
+    except ScenarioError as error:
+        fail(str(error))
+    if is_other(recipe, found):
+        note(f"{found.file}: warning: this scenario differs from the one that the token was created from")
+    verdict: Verdict = api.replay(token, found)
+    if shrink and verdict.diverged is None:
+        smallest = _shrunk(token, found, write)
+        verdict = smallest.verdict
+        verdict.file = out or ""
+        if out is not None:
+            write_file(out, smallest.text.encode("utf-8"))
+        elif not as_json:
+            click.echo(smallest.text, nl=False)
+    if history is not None:
+        write_history(history, verdict)
+    if as_json:
+        print_json([verdict.to_json()])
+    elif not shrink or out is not None or verdict.diverged is not None:
+        print_verdict(verdict, verbose=verbose)
+    return status([verdict])
+
+
+def _shrunk(token: str, scenario: Scenario, write: str | None) -> Shrunk:
+    try:
+        smallest = api.shrink(token, scenario, write=write)
+    except ShrinkError as error:
+        fail(f"failsim: {error}")
+    note(f"steps and faults: reduced from {smallest.steps_before} to {smallest.steps}")
+    return smallest

@@ -1,0 +1,120 @@
+"""`failsim report` and `failsim compare`: runs as files for others."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import product
+
+import click
+
+from failsim import api
+from failsim.checkpoint.policy import Policy
+from failsim.cli import options
+from failsim.cli.exit_codes import ending_with, note, status
+from failsim.cli.options import POLICIES, PROFILES, load, runs_of
+from failsim.cli.output import FORMS, write, write_reports
+from failsim.report.failure_text import in_a_line
+from failsim.report.page import comparison
+from failsim.report.terminal import console, say
+
+INTERRUPTED = "failsim: interrupted: the reports are not complete; run the command again"
+
+
+@click.command(
+    epilog=options.examples(
+        ("failsim report my.yaml --out out", "write the default reports"),
+        ("failsim report my.yaml --out out --form markdown", "write Markdown only"),
+        ("failsim report my.yaml --out out --form question", "write a quiz page"),
+        ("failsim report scenarios/*.yaml --out out", "one junit.xml for all"),
+    )
+)
+@options.scenarios
+@click.option("--out", "folder", required=True, metavar="DIR", help="Folder for the reports.")
+@click.option(
+    "--form",
+    "forms",
+    type=click.Choice(FORMS),
+    multiple=True,
+    help="Write only this format (repeatable). Default: all except 'question', a quiz page that hides the result.",
+)
+@options.seed
+@options.policy
+@options.profile
+@options.until
+def report(
+    scenarios: Sequence[str],
+    folder: str,
+    forms: Sequence[str],
+    seed: int | None,
+    policy: Policy | None,
+    profile: str | None,
+    until: int | None,
+) -> int:
+    """Run scenarios and write HTML, Markdown, JUnit and other reports.
+
+    \b
+    NAME.html           interactive timeline (index.html lists all reports)
+    NAME.md             Markdown summary for a ticket
+    junit.xml           test results for CI, one file for all scenarios
+    NAME.trace.json     Chrome trace for Perfetto or speedscope
+    NAME.svg, NAME.png  figure; needs 'python -m pip install matplotlib'
+
+    Prints the path of each file that it writes.
+    """
+    verdicts = []
+    with ending_with(INTERRUPTED):
+        for scenario in [load(name, profile) for name in scenarios]:
+            with runs_of(scenario):
+                verdicts.append(api.run(scenario, seed=seed, policy=policy, until=until))
+        paths = write_reports(folder, verdicts, forms)
+    for path in paths:
+        click.echo(path)
+    for verdict in verdicts:  # a service's log shows this and not the files
+        for failure in verdict.failures:
+            note(f"{verdict.file}: {failure}")
+    return status(verdicts)
+
+
+@click.command(
+    epilog=options.examples(
+        ("failsim compare my.yaml --policy overwrite --policy merge --page x.html", ""),
+        ("failsim compare old.yaml new.yaml --page x.html", ""),
+    )
+)
+@options.scenarios
+@click.option(
+    "--policy", "policies", type=click.Choice(POLICIES), multiple=True, help="Restore policy to compare (repeatable)."
+)
+@click.option(
+    "--profile",
+    "profiles",
+    type=click.Choice(PROFILES),
+    multiple=True,
+    help="Windows Server family to compare (repeatable).",
+)
+@click.option("--seed", type=int, help="Choose timings and optional faults at random, using this seed in each run.")
+@click.option("--page", metavar="FILE", required=True, help="The web page to write.")
+def compare(
+    scenarios: Sequence[str], policies: Sequence[str], profiles: Sequence[str], seed: int | None, page: str
+) -> int:
+    """Show several runs side by side on a web page.
+
+    Compare several scenarios, or one scenario under several policies or profiles. One time slider controls all
+    runs. A one-line result for each run is also printed.
+    """
+    settings = list(product(scenarios, policies or (None,), profiles or (None,)))
+    if len(set(settings)) < 2:
+        raise click.UsageError("need at least two runs; give two scenarios, --policy twice, or --profile twice")
+    verdicts = {}
+    with ending_with(INTERRUPTED):
+        for name, policy, profile in settings:
+            parts = (name if len(scenarios) > 1 else None, policy, profile)
+            setting = ", ".join(part for part in parts if part is not None)
+            scenario = load(name, profile)
+            with runs_of(scenario):
+                verdicts[setting] = api.run(scenario, seed=seed, policy=policy)
+        write(page, comparison(verdicts).encode("ascii"))
+    out = console()
+    for setting, verdict in verdicts.items():
+        say(out, f"{setting}: {in_a_line(verdict)}", hang=2)
+    return 0

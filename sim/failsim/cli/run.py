@@ -1,0 +1,176 @@
+"""`failsim run`: scenarios once each, and what else one run can leave behind."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from hashlib import sha256
+from pathlib import Path
+
+import click
+
+from failsim import api
+from failsim.checkpoint.policy import Policy
+from failsim.cli import options
+from failsim.cli.exit_codes import ending_with, fail, status
+from failsim.cli.options import load, runs_of
+from failsim.cli.output import (
+    ask,
+    print_json,
+    say_written,
+    write_history,
+    write_reports,
+    writing,
+)
+from failsim.explore.runs import open_bounds
+from failsim.history.jsonl import to_lines
+from failsim.judge.verdict import Verdict
+from failsim.report.scenario_result import show, show_briefly, show_total
+from failsim.report.terminal import console
+from failsim.scenario.model import Scenario
+
+ONE = "the run is incomplete and nothing was saved; use --until TIME for a shorter run"
+"""What is said of a run that was interrupted."""
+
+
+@click.command(
+    epilog=options.examples(
+        ("failsim run my.yaml", "show the timeline and result"),
+        ("failsim run scenarios/*.yaml", "show one result per file"),
+        ("failsim run my.yaml --json", "print the result as JSON"),
+        ("failsim run my.yaml --profile wsfc", "simulate Server 2008 R2 or later"),
+    )
+)
+@options.scenarios
+@options.seed
+@options.policy
+@options.profile
+@options.until
+@click.option("--verbose", is_flag=True, help="Also show membership and witness events, and a failure's replay token.")
+@click.option("--naive", is_flag=True, help="Simulate every heartbeat and poll individually (slower, same result).")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON (a list for several scenarios).")
+@click.option("--guess", is_flag=True, help="For training: show the commands, then wait for Enter to show the result.")
+@click.option("--history", metavar="FILE", help="Write every simulated event to FILE, one JSON object per line.")
+@click.option("--images", metavar="DIR", help="Write the final contents of the simulated quorum disk to DIR.")
+@click.option("--report", "folder", metavar="DIR", help="Also write the reports of 'failsim report' to DIR.")
+@click.option(
+    "--stream",
+    metavar="FILE",
+    help="For very long runs: write events to FILE as they occur, without checking expectations.",
+)
+def run(
+    scenarios: Sequence[str],
+    seed: int | None,
+    policy: Policy | None,
+    profile: str | None,
+    until: int | None,
+    verbose: bool,
+    naive: bool,
+    as_json: bool,
+    guess: bool,
+    history: str | None,
+    images: str | None,
+    folder: str | None,
+    stream: str | None,
+) -> int:
+    """Run scenarios and show what happens to each registry change.
+
+    A scenario is a YAML file that describes a cluster, the commands and faults to simulate, and the expected result.
+    To check a script or a ticket, use 'failsim runbook'.
+
+    Exit code 0: every expectation is met, which can include an expected loss. 1: an expectation is not met.
+    2: invalid input. 3: inconclusive, because a line could not be analyzed.
+    """
+    if history is not None and len(scenarios) > 1:
+        fail("failsim: --history accepts only one scenario; run each scenario separately")
+    if images is not None and len(scenarios) > 1:
+        fail("failsim: --images accepts only one scenario; run each scenario separately")
+    if stream is not None and (len(scenarios) > 1 or history is not None or images is not None):
+        fail("failsim: --stream accepts only one scenario, and cannot be used with --history or --images")
+    if guess and (len(scenarios) > 1 or as_json):
+        fail("failsim: --guess accepts only one scenario, and cannot be used with --json")
+    loaded = [load(name, profile) for name in scenarios]
+    if stream is not None:
+        return _stream(stream, loaded[0], seed, policy, until, naive, as_json)
+    alone = len(loaded) == 1
+    verdicts: list[Verdict] = []
+
+    def interrupted() -> str:
+        if alone:
+            return f"{loaded[0].file}: interrupted: {ONE}"
+        next_one = loaded[min(len(verdicts), len(loaded) - 1)].file
+        return f"failsim: interrupted: {len(verdicts)} of {len(loaded)} scenarios finished; continue with {next_one}"
+
+    with ending_with(interrupted):
+        for scenario in loaded:
+            with runs_of(scenario):
+                verdicts.append(api.run(scenario, seed=seed, policy=policy, until=until, naive=naive))
+            if not alone and not as_json:
+                show_briefly(verdicts[-1], console())
+    if history is not None:
+        write_history(history, verdicts[0])
+    if images is not None:
+        _write_images(images, loaded[0], seed, policy, until)
+        say_written(images)
+    if folder is not None:
+        write_reports(folder, verdicts, ())
+        say_written(folder)
+    if as_json:
+        print_json([verdict.to_json() for verdict in verdicts])
+    elif alone:
+        if guess and not ask(verdicts[0]):
+            return 0
+        notes = _other_timings(loaded)
+        if not loaded[0].steps:
+            hint = f"failsim runbook SCRIPT --cluster {scenarios[0]}"
+            notes.insert(0, f"This file has no steps. To check a script against this cluster, run: {hint}")
+        show(verdicts[0], console(), verbose=verbose, notes=notes, token=verbose or seed is not None)
+    else:
+        show_total(verdicts, console(), _other_timings(loaded))
+    return status(verdicts)
+
+
+def _other_timings(scenarios: Sequence[Scenario]) -> list[str]:
+    """A note if the scenarios allow more timings than the one that was run."""
+    found = [scenario.file for scenario in scenarios if open_bounds.told(scenario)]
+    if not found:
+        return []
+    if len(scenarios) == 1:
+        return ["This run used one of several possible timings. Use 'failsim check' to test all of them."]
+    return [f"Other timings are possible in {len(found)} of these scenarios. Use 'failsim check' to test them."]
+
+
+def _stream(
+    name: str,
+    scenario: Scenario,
+    seed: int | None,
+    policy: Policy | None,
+    until: int | None,
+    naive: bool,
+    as_json: bool,
+) -> int:
+    count, digest = 0, sha256()
+    with runs_of(scenario):
+        events = api.stream(scenario, seed=seed, policy=policy, until=until, naive=naive)
+    with ending_with(f"{scenario.file}: interrupted: {ONE}"), writing(name) as file:
+        for count, event in enumerate(events, 1):  # noqa: B007 - how many there were is asked afterwards
+            line = to_lines((event,))
+            digest.update(line)
+            file.write(line)
+    if as_json:
+        print_json([{"history": name, "events": count, "history_sha256": digest.hexdigest()}])
+    else:
+        click.echo(f"{name}: {count} events, SHA-256 {digest.hexdigest()}")
+    return 0
+
+
+def _write_images(name: str, scenario: Scenario, seed: int | None, policy: Policy | None, until: int | None) -> None:
+    folder = Path(name)
+    try:
+        if folder.exists() and any(folder.iterdir()):
+            fail(f"{name}: the folder is not empty; choose an empty or new folder")
+        for path, data in api.images(scenario, seed=seed, policy=policy, until=until).items():
+            file = folder.joinpath(*path.split("/"))
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_bytes(data)
+    except OSError as error:
+        fail(f"{name}: cannot be written: {error.strerror}; choose another folder")

@@ -1,0 +1,1 @@
+"""Command-line parsers: one `reg`, `cluster`, `net`, `sc` or cmdlet line becomes one request."""

@@ -1,0 +1,260 @@
+"""The words of a typed line, what they name, and the error that says which of them is wrong.
+
+Words are split as C programs split their command line: double quotes group, and a backslash counts before a quote only.
+
+Sources: facts 33-36, 108-111 (reg.exe), 116 (registry cmdlets), 185 (Parsing C command-line arguments).
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Sequence
+from enum import StrEnum
+from pathlib import PureWindowsPath
+from typing import TypeVar
+
+import msgspec
+
+from failsim.commands.hints import TYPOGRAPHIC
+from failsim.commands.requests import Target
+from failsim.registry import KeyPath, KeyTree, physical, upcase
+from failsim.registry.reg_text import RegFile
+
+T = TypeVar("T")
+
+
+class Code(StrEnum):
+    """The kind of a `CommandError`. Callers test this, never the message."""
+
+    INVALID = "invalid"
+    NOT_MODELLED = "not-modelled"  # a valid command that would succeed on Windows
+    OTHER_HIVE = "other-hive"  # a key outside HKEY_LOCAL_MACHINE
+    UNKNOWN_NAME = "unknown-name"  # of a node, a group or a resource
+    CORE_OBJECT = "core-object"  # a group or resource that every cluster has, but the scenario does not list
+    UNCLUSTERED_SERVICE = "unclustered-service"  # a service that certainly belongs to no resource
+    UNCERTAIN_SERVICE = "uncertain-service"  # a service that might belong to a resource
+    # Binding errors, by PowerShell's error IDs.
+    UNKNOWN_PARAMETER = "NamedParameterNotFound"
+    AMBIGUOUS_PARAMETER = "AmbiguousParameter"
+    DUPLICATE_PARAMETER = "ParameterAlreadyBound"
+    MISSING_VALUE = "MissingArgument"
+    EXTRA_ARGUMENT = "PositionalParameterNotFound"
+    WRONG_TYPE = "CannotConvertArgument"
+
+
+class CommandError(ValueError):
+    """A line that asks for nothing: `offset` is where in the text, from 0."""
+
+    def __init__(self, problem: str, offset: int = 0, code: Code = Code.INVALID) -> None:
+        self.problem = problem
+        self.offset = offset
+        self.code = code
+        super().__init__(problem)
+
+
+class MoreError(CommandError):
+    """A line that is more than a command with its words: only its shell can tell what it does."""
+
+
+class Word(msgspec.Struct, frozen=True):
+    """A word of the line without its quotes; `offset` is where it begins. `bare`: nothing of it was quoted."""
+
+    text: str
+    offset: int
+    bare: bool = True
+
+
+HERE = (".", "localhost", "127.0.0.1", "::1")
+"""Names of the machine on which one types."""
+
+
+class Names(msgspec.Struct, frozen=True):
+    """What a cluster has, for commands that name it; `services` maps a service's name to its resource.
+
+    `networks`: the computer names that it gives to its groups. `cluster`: its own name, if that is known.
+    `running`: the resources that run a service, each with whether the name of that service is known.
+    """
+
+    nodes: tuple[str, ...]
+    groups: tuple[str, ...]
+    resources: tuple[str, ...]
+    services: dict[str, str] = {}
+    networks: tuple[str, ...] = ()
+    cluster: str = ""
+    running: dict[str, bool] = {}
+
+    def __hash__(self) -> int:
+        return hash((self.nodes, self.groups, self.resources, self.networks))
+
+    def machine(self, name: str) -> str | None:
+        """The node, or the network name, that somebody means, with or without its domain."""
+        known = (*self.nodes, *self.networks)
+        return find(name, known) or find(name.partition(".")[0], known)
+
+
+def same_file(path: str) -> str:
+    """What a file of the run is known by: Windows asks neither for the case of letters nor for which slash it is."""
+    return upcase(str(PureWindowsPath(path)))
+
+
+class Files(msgspec.Struct, frozen=True):
+    """How a command reads a file beside the scenario; each answers None where a step of the run writes the file."""
+
+    reg: Callable[[str], RegFile | None]
+    tree: Callable[[str], KeyTree | None]
+
+
+def split(text: str, *, carets: bool = False) -> list[Word]:
+    """The words of a line, as a program finds them (fact 185); `carets`: those that cmd.exe takes away are still there.
+
+    Raises CommandError for a quote that nothing closes, unless only the backslash before it keeps it from closing:
+    then the rest of the line belongs to the word, as it does for the program.
+    """
+    if carets and "^" in text:
+        return _split_after_carets(text)
+    words: list[Word] = []
+    at = 0
+    while at < len(text):
+        if text[at] in " \t":
+            at += 1
+            continue
+        start, built, bare, quote = at, "", True, ""
+        while at < len(text) and (quote or text[at] not in " \t"):
+            char = text[at]
+            if char == "\\":
+                slashes = next(end for end in range(at, len(text) + 1) if text[end : end + 1] != "\\") - at
+                at += slashes
+                if text[at : at + 1] != '"':
+                    built += "\\" * slashes
+                    continue
+                built += "\\" * (slashes // 2)
+                if slashes % 2:
+                    built, at = built + '"', at + 1
+                continue
+            if quote:
+                if char != quote:
+                    built += char
+                elif text[at + 1 : at + 2] == '"':
+                    built, at = built + '"', at + 1  # two of them within quotes are one
+                else:
+                    quote = ""
+            elif char == '"':
+                quote, bare = char, False
+            elif char in TYPOGRAPHIC and built[-1:] in ("", ":", "=", ",", "("):
+                raise CommandError(
+                    f"typographic character {char} is not allowed; replace it with {TYPOGRAPHIC[char]}", at
+                )
+            elif char == "\u00a0":
+                raise CommandError("found a no-break space (U+00A0); replace it with a normal space", at)
+            else:
+                built += char
+            at += 1
+        if quote and text.count('"') % 2:
+            raise CommandError(f"this quote is never closed; add the closing {quote}", start)
+        words.append(Word(built, start, bare))
+    return words
+
+
+_CARET_OR_QUOTED = re.compile(r'\^.|"[^"]*"?')
+
+
+def _split_after_carets(text: str) -> list[Word]:
+    """cmd.exe removes the carets that are outside quotes before the program reads the line. To it, `\\"` is a quote."""
+    removed = {found.start() for found in _CARET_OR_QUOTED.finditer(text) if found[0][0] == "^"}
+    offsets = [at for at in range(len(text)) if at not in removed]
+    try:
+        words = split("".join(text[at] for at in offsets))
+    except CommandError as error:
+        raise CommandError(error.problem, offsets[error.offset], error.code) from None
+    return [Word(word.text, offsets[word.offset], word.bare) for word in words]
+
+
+def find(word: str, known: Iterable[str]) -> str | None:
+    """The known name that Windows takes for the same, whatever its case."""
+    return next((name for name in known if name.lower() == word.lower()), None)
+
+
+def has_wildcards(text: str) -> bool:
+    """Whether PowerShell may take a name for a pattern (about_Wildcards)."""
+    return any(mark in text for mark in "*?[")
+
+
+CORE_OBJECTS = {
+    **dict.fromkeys(("cluster group", "available storage"), "group"),
+    **dict.fromkeys(("cluster name", "cluster ip address"), "resource"),
+}
+"""What every cluster has, whether or not a scenario lists it."""
+
+
+def named(word: Word, known: Sequence[str], kind: str) -> str:
+    """The node, group or resource of that name. Raises CommandError with the nearest one."""
+    found = find(word.text, known)
+    if found is None:
+        code = Code.CORE_OBJECT if CORE_OBJECTS.get(word.text.lower()) == kind else Code.UNKNOWN_NAME
+        raise CommandError(f"unknown {kind} {show(word.text)}{hint(word.text, known)}", word.offset, code)
+    return found
+
+
+def hint(word: str, known: Iterable[str]) -> str:
+    from failsim.syntax.yaml_document import nearest  # noqa: PLC0415 - costs an import of yaml where no error is
+
+    return nearest(word, known)
+
+
+def show(text: str) -> str:
+    from failsim.syntax.yaml_document import quoted  # noqa: PLC0415 - as above
+
+    return quoted(text)
+
+
+_OTHER_ROOT = re.compile(r"(?:HKCU|HKU|HKCR|HKCC|HKEY_(?!LOCAL_MACHINE)\w+)(?:\\|\Z)", re.IGNORECASE)
+
+
+def target(word: Word, view: int, *, powershell: bool = False) -> Target:
+    r"""The key that a word addresses: `HKLM\...`, `\\NODE\HKLM\...`, `HKLM:\...`. Raises CommandError."""
+    text, node = word.text, None
+    if powershell:
+        for prefix in ("Registry::", "Microsoft.PowerShell.Core\\Registry::"):
+            if text.lower().startswith(prefix.lower()):
+                text = text[len(prefix) :]
+                break
+        else:
+            if not text.upper().startswith("HKLM:"):
+                raise CommandError(
+                    f"{show(word.text)} is not a supported registry path; it must start with HKLM:\\", word.offset
+                )
+            text = "HKLM" + text[5:].replace("/", "\\")
+    elif text.startswith("\\\\"):
+        node, _, text = text[2:].partition("\\")
+    try:
+        # One backslash may stand at the end; reg.exe refuses two (Wine's tests of it, as run on Windows).
+        key = KeyPath.parse_hklm(text.rstrip("\\") if powershell else text.removesuffix("\\"))
+    except ValueError:
+        right = "HKLM:\\SOFTWARE\\..." if powershell else "HKLM\\SOFTWARE\\..."
+        if text.startswith("'"):
+            problem = f'single quotes are not supported around the key {text}; use double quotes, as in "{right}"'
+            raise CommandError(problem, word.offset) from None
+        if _OTHER_ROOT.match(text):
+            problem = (
+                f"{show(word.text)} is outside HKEY_LOCAL_MACHINE, so it cannot be checkpointed; "
+                f"use a key such as {right}"
+            )
+            raise CommandError(problem, word.offset, Code.OTHER_HIVE) from None
+        raise CommandError(
+            f"{show(word.text)} is not a key under HKEY_LOCAL_MACHINE; expected a key such as {right}", word.offset
+        ) from None
+    return Target(physical(key, view), node)
+
+
+def number(word: Word, low: int, high: int, what: str) -> int:
+    """A number, decimal or 0x. Raises CommandError for one that is none or out of range."""
+    text = word.text
+    try:
+        value = int(text.replace("_", "?"), 16 if text.lower().startswith("0x") else 10)  # Python allows 1_0
+    except ValueError:
+        raise CommandError(
+            f"{what} must be a number, found {show(text)}; use decimal, or hexadecimal with 0x", word.offset
+        ) from None
+    if not low <= value <= high:
+        raise CommandError(f"{show(text)} is out of range for {what}; it must be between {low} and {high}", word.offset)
+    return value

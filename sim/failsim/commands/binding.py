@@ -1,0 +1,163 @@
+"""The parameter binder for cmdlets. Scripts, pasted lines and `do:` all use it.
+
+Sources:  about_Parameters, about_CommonParameters; the behavior of a compiled cmdlet in PowerShell 7.6.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from enum import Enum
+from typing import Any
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from failsim.commands.arguments import Code, CommandError, hint, show
+from failsim.commands.cmdlet_specs import Cmdlet
+
+COMMON = {
+    "erroraction": "ErrorAction", "ea": "ErrorAction", "warningaction": "WarningAction", "wa": "WarningAction",
+    "informationaction": "InformationAction", "infa": "InformationAction", "errorvariable": "ErrorVariable",
+    "ev": "ErrorVariable", "warningvariable": "WarningVariable", "wv": "WarningVariable", "outvariable": "OutVariable",
+    "ov": "OutVariable", "outbuffer": "OutBuffer", "ob": "OutBuffer", "pipelinevariable": "PipelineVariable",
+    "pv": "PipelineVariable", "informationvariable": "InformationVariable", "iv": "InformationVariable",
+}  # fmt: skip
+COMMON_SWITCHES = {"verbose": "Verbose", "vb": "Verbose", "debug": "Debug", "db": "Debug", "whatif": "WhatIf",
+                   "wi": "WhatIf", "confirm": "Confirm", "cf": "Confirm"}  # fmt: skip
+"""The common parameters, by name and alias in lowercase."""
+
+
+class _Absent(Enum):
+    VALUE = "no value"
+
+
+NO_VALUE = _Absent.VALUE
+
+
+class Argument(Struct, frozen=True):
+    """`-name`, `-name:value`, or a value alone (`name` is empty).
+
+    `value`: a string, number, bool, None, list or interpreter object. `text`: the source text of the value, if it
+    matters. `quoted`: the value was in quotes. `block`: the value is a script block.
+    """
+
+    name: str
+    value: Any = NO_VALUE
+    text: str | None = None
+    offset: int = 0
+    value_offset: int = 0
+    quoted: bool = False
+    block: bool = False
+
+
+class Bound(Struct):
+    """Arguments by parameter name. `unmodelled`: the given parameters that the cmdlet's entry does not model."""
+
+    given: dict[str, Argument] = {}
+    unmodelled: list[str] = []
+
+
+class BindingError(CommandError):
+    """PowerShell rejects the arguments. `parameters`: the one concerned, or the candidates for an abbreviation."""
+
+    def __init__(self, code: Code, problem: str, argument: Argument, *parameters: str) -> None:
+        super().__init__(problem, argument.offset, code)
+        self.argument = argument
+        self.parameters = parameters
+
+
+def bind(cmdlet: Cmdlet, arguments: Iterable[Argument]) -> Bound:
+    """Assign each argument to its parameter. Raises BindingError."""
+    bound, positional, rest = Bound(), list[Argument](), list(arguments)
+    while rest:
+        argument = rest.pop(0)
+        if not argument.name:
+            positional.append(argument)
+            continue
+        parameter = _resolve(cmdlet, argument)
+        if not parameter and cmdlet.others is not None:
+            problem = f"{cmdlet.name} has no parameter {show('-' + argument.name)}"
+            raise BindingError(Code.UNKNOWN_PARAMETER, problem + hint(argument.name, cmdlet.modelled), argument)
+        if parameter in cmdlet.switches or parameter in COMMON_SWITCHES.values():
+            argument = replace(argument, value=_switch_value(cmdlet, parameter, argument))
+        elif argument.value is NO_VALUE and (parameter in cmdlet.values or parameter in COMMON.values()):
+            argument = _with_value(cmdlet, parameter, argument, rest)
+        elif argument.value is NO_VALUE:  # not modelled, so it is not known whether it takes a value
+            argument = replace(argument, value=True)
+        _put(bound, cmdlet, parameter or argument.name, argument)
+    taken = {*bound.given, *(["Path"] if "LiteralPath" in bound.given else [])}  # it takes the position of -Path
+    free = [each for each in cmdlet.positions if each not in taken]
+    for index, argument in enumerate(positional):
+        if free:
+            # A script block selects the parameter set in which it comes first.
+            parameter = "ScriptBlock" if argument.block and "ScriptBlock" in free else free[0]
+            free.remove(parameter)
+            _put(bound, cmdlet, parameter, argument)
+        elif bound.unmodelled:
+            bound.given[f"Argument{index}"] = argument
+        else:
+            problem = f"unexpected argument {show(argument.text or '')}; put quotes around values that contain spaces"
+            raise BindingError(Code.EXTRA_ARGUMENT, problem, argument)
+    return bound
+
+
+def _resolve(cmdlet: Cmdlet, argument: Argument) -> str:
+    """The parameter with this name, alias or prefix, or "". Own ones win over common ones. Raises BindingError."""
+    typed = argument.name.lower()
+    own = cmdlet.spellings
+    if typed in own:
+        return own[typed]
+    common = {
+        spelling: name
+        for spelling, name in (COMMON | COMMON_SWITCHES).items()
+        if cmdlet.confirms or name not in ("WhatIf", "Confirm")
+    }
+    if typed in common:
+        return common[typed]
+    for spellings in (own, common):
+        found = list(dict.fromkeys(name for spelling, name in spellings.items() if spelling.startswith(typed)))
+        if len(found) > 1:
+            problem = f"parameter -{argument.name} of {cmdlet.name} is ambiguous; use -{' or -'.join(found)}"
+            raise BindingError(Code.AMBIGUOUS_PARAMETER, problem, argument, *found)
+        if found:
+            return found[0]
+    return ""
+
+
+def _switch_value(cmdlet: Cmdlet, parameter: str, argument: Argument) -> Any:
+    """Whether a switch is on. For a cmdlet, `$null` turns it on. Raises BindingError."""
+    value = argument.value
+    if value is NO_VALUE or value is None:
+        return True
+    if parameter in cmdlet.switches and (type(value) is str or isinstance(value, list)):
+        raise BindingError(Code.WRONG_TYPE, f"-{parameter} is a switch; use $true or $false", argument, parameter)
+    return bool(value) if type(value) in (int, float) else value
+
+
+def _with_value(cmdlet: Cmdlet, parameter: str, argument: Argument, rest: list[Argument]) -> Argument:
+    """The parameter with the next argument as its value, which is removed from `rest`. Raises BindingError."""
+    if rest and rest[0].name and rest[0].value is NO_VALUE and not _resolve(cmdlet, rest[0]):
+        word = f"-{rest[0].name}"  # it only looks like a parameter
+        rest[0] = Argument("", word, word, value_offset=rest[0].offset)
+    if not rest or rest[0].name:
+        raise BindingError(
+            Code.MISSING_VALUE, f"missing value for -{parameter}; add the value after it", argument, parameter
+        )
+    return replace(rest.pop(0), name=argument.name, offset=argument.offset)
+
+
+def _put(bound: Bound, cmdlet: Cmdlet, parameter: str, argument: Argument) -> None:
+    if parameter in bound.given:
+        problem = f"-{parameter} is specified more than once; remove the duplicate"
+        raise BindingError(Code.DUPLICATE_PARAMETER, problem, argument, parameter)
+    if parameter in cmdlet.strings and isinstance(argument.value, list):
+        problem = f"-{parameter} of {cmdlet.name} takes one string, not a list; use a separate command for each item"
+        raise BindingError(Code.WRONG_TYPE, problem, argument, parameter)
+    bound.given[parameter] = argument
+    if not is_modelled(cmdlet, parameter) and argument.value is not False:
+        bound.unmodelled.append(parameter)
+
+
+def is_modelled(cmdlet: Cmdlet, parameter: str) -> bool:
+    """Whether the effect of this parameter is modelled, or certainly irrelevant."""
+    return parameter in cmdlet.modelled or parameter in COMMON.values() or parameter in COMMON_SWITCHES.values()

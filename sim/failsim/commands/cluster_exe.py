@@ -1,0 +1,580 @@
+"""`cluster.exe`: resource, group, node and the cluster itself, with their documented switches and abbreviations.
+
+Sources:  facts 33, 118-121; TechNet cc785087 (resource), cc783967 (group), cc781201 (cluster), Windows 2000 help
+          SAG_MSCSAclstexe_5. What is documented and not modelled is refused in one line that says what is possible.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from enum import Enum
+
+import msgspec
+
+from failsim.cluster.database import COMMON, GROUP_COMMON, LIMITS, PRIVATE
+from failsim.cluster.generation import SECOND
+from failsim.cluster.plan import ResourceType
+from failsim.cluster.reconfiguration import (
+    AddDependency,
+    AddOwner,
+    ChangeGroup,
+    CreateGroup,
+    CreateResource,
+    DeleteGroup,
+    DeleteResource,
+    EvictNode,
+    RemoveDependency,
+    RemoveOwner,
+    SetGroupProperties,
+    SetPreferredOwners,
+)
+from failsim.commands.arguments import Code, CommandError, Names, Word, find, hint, named, number, show
+from failsim.commands.requests import (
+    FOREVER,
+    STATE_WAIT,
+    AddCheckpoints,
+    ClusterVerb,
+    GroupVerb,
+    NodeVerb,
+    Nothing,
+    OnCluster,
+    OnGroup,
+    OnNode,
+    OnResource,
+    Reconfigure,
+    RemoveCheckpoints,
+    Request,
+    ResourceVerb,
+    SetParameters,
+)
+from failsim.registry import Value
+
+
+class Takes(Enum):
+    """Whether a switch has a value after its colon."""
+
+    NOTHING = "nothing"
+    MAYBE = "maybe"
+    VALUE = "value"
+
+
+OBJECTS = {"resource": "resource", "res": "resource", "group": "group", "node": "node"}
+
+UNMODELLED_OBJECTS = ("resourcetype", "restype", "network", "net", "netinterface", "netint")
+"""Objects that cluster.exe documents and that have nothing to do with checkpoints."""
+
+RESOURCE = {
+    "/stat[us]": Takes.NOTHING,
+    "/on[line]": Takes.NOTHING,
+    "/off[line]": Takes.NOTHING,
+    "/fail": Takes.NOTHING,
+    "/priv[properties]": Takes.MAYBE,
+    "/prop[erties]": Takes.MAYBE,
+    "/usedefault": Takes.NOTHING,
+    "/check[points]": Takes.NOTHING,
+    "/addcheck[points]": Takes.VALUE,
+    "/removecheck[points]": Takes.VALUE,
+    "/cryptocheck[points]": Takes.NOTHING,
+    "/wait": Takes.MAYBE,
+    "/create": Takes.NOTHING,
+    "/group": Takes.VALUE,
+    "/type": Takes.VALUE,
+    "/separate": Takes.NOTHING,
+    "/delete": Takes.NOTHING,
+    "/addowner": Takes.VALUE,
+    "/removeowner": Takes.VALUE,
+    "/listowners": Takes.NOTHING,
+    "/move[to]": Takes.VALUE,
+    "/listdep[endencies]": Takes.NOTHING,
+    "/adddep[endency]": Takes.VALUE,
+    "/removedep[endency]": Takes.VALUE,
+}
+GROUP = {
+    "/stat[us]": Takes.NOTHING,
+    "/node": Takes.VALUE,
+    "/on[line]": Takes.MAYBE,
+    "/off[line]": Takes.MAYBE,
+    "/move[to]": Takes.MAYBE,
+    "/wait": Takes.MAYBE,
+    "/prop[erties]": Takes.MAYBE,
+    "/create": Takes.NOTHING,
+    "/delete": Takes.NOTHING,
+    "/listowners": Takes.NOTHING,
+    "/setowners": Takes.VALUE,
+}
+NODE = {
+    "/stat[us]": Takes.NOTHING,
+    "/pause": Takes.NOTHING,
+    "/resume": Takes.NOTHING,
+    "/start": Takes.NOTHING,
+    "/stop": Takes.NOTHING,
+    "/evict": Takes.NOTHING,
+    "/prop[erties]": Takes.MAYBE,
+    "/listint[erfaces]": Takes.NOTHING,
+    "/wait": Takes.MAYBE,
+}
+CLUSTER = {"/ver[sion]": Takes.NOTHING, "/list": Takes.MAYBE}
+KNOWN = {"resource": RESOURCE, "group": GROUP, "node": NODE, "cluster": CLUSTER}
+
+RENAME = "use the new name in the cluster file instead"
+NO_PRIVATE = "use /properties for the common properties of a group or node"
+CRYPTO = "only registry checkpoints (/addcheckpoints) are simulated"
+UNMODELLED = {
+    "resource": {
+        "/ren[ame]": RENAME,
+        "/maint[enancemode]": "to take a resource offline, use /offline",
+        "/addcryptocheck[points]": CRYPTO,
+        "/removecryptocheck[points]": CRYPTO,
+    },
+    "group": {"/ren[ame]": RENAME, "/priv[properties]": NO_PRIVATE},
+    "node": {"/priv[properties]": NO_PRIVATE, "/force": "use /evict to remove a node"},
+    "cluster": {
+        "/ren[ame]": "set 'name' under 'cluster' in the scenario instead",
+        "/quorum[resource]": "to disrupt the quorum disk, use the fault 'quorum-offline' or 'quorum-slow'",
+        "/prop[erties]": "use it with 'cluster resource', 'cluster group' or 'cluster node'",
+        "/priv[properties]": "use it with 'cluster resource'",
+        "/create": "define the cluster under 'cluster' in the scenario instead",
+        "/add[nodes]": "list all nodes under 'nodes' in the scenario instead",
+        "/changepass[word]": "accounts are not simulated",
+        "/listnetpri[ority]": "networks are not simulated",
+        "/setnetpri[ority]": "networks are not simulated",
+    },
+}
+"""What is documented and not modelled, and what is possible instead."""
+
+MOVE_WAIT = 20 * SECOND
+"""`/moveto` without `/wait` waits so long (TechNet cc783967; fact 119)."""
+
+
+class Switch:
+    """A switch as typed: its documented name, its value after the colon, and where it stands."""
+
+    __slots__ = ("name", "offset", "value")
+
+    def __init__(self, name: str, value: Word | None, offset: int) -> None:
+        self.name = name
+        self.value = value
+        self.offset = offset
+
+
+Switches = dict[str, Switch]
+
+
+def parse(words: Sequence[Word], names: Names) -> Request:
+    """What a line after `cluster` asks for. Raises CommandError."""
+    if not words or words[-1].text.lower() in ("/?", "/help"):
+        return Nothing("CLUSTER [/CLUSTER:]cluster-name RESOURCE | GROUP | NODE | /option")
+    rest = list(words if cluster_of(words) is None else words[1:])
+    if rest and rest[0].text.startswith("/"):
+        switches, arguments = _switches(rest, "cluster")
+        if arguments:
+            raise _too_many(arguments[0])
+        switch = _only(switches)
+        return OnCluster(ClusterVerb.VERSION if switch.name == "/version" else ClusterVerb.LIST)
+    if rest and rest[0].text.lower() == "log":
+        return Nothing()  # it writes cluster.log, or says how large that may be
+    if not rest or not _is_object(rest[0]):
+        word = rest[0] if rest else Word("", 0)
+        raise CommandError(f"unknown command {show('cluster ' + word.text)}{hint(word.text, OBJECTS)}", word.offset)
+    if rest[0].text.lower() in UNMODELLED_OBJECTS and all(_LISTS_ONLY.match(word.text) for word in rest[2:]):
+        return Nothing()
+    if rest[0].text.lower() in UNMODELLED_OBJECTS:
+        raise CommandError(
+            f"{show('cluster ' + rest[0].text)} is not supported; "
+            "use 'cluster resource', 'cluster group' or 'cluster node'",
+            rest[0].offset,
+            Code.NOT_MODELLED,
+        )
+    kind = OBJECTS[rest.pop(0).text.lower()]
+    name = rest.pop(0) if rest and not (rest[0].bare and rest[0].text.startswith("/")) else None
+    switches, arguments = _switches(rest, kind)
+    wait = switches.pop("/wait", None)
+    if arguments and not {"/privproperties", "/properties"} & switches.keys():
+        raise _too_many(arguments[0])
+    if kind == "resource":
+        default = switches.pop("/usedefault", None)
+        if default is not None:
+            return _default(name, switches, default, names)
+        return _resource(name, switches, arguments, wait, names)
+    if kind == "group":
+        return _group(name, switches, arguments, wait, names)
+    return _node(name, switches, arguments, wait, names)
+
+
+def cluster_of(words: Sequence[Word]) -> str | None:
+    """The name in `cluster [/cluster:]NAME ...`; None: the line has none."""
+    if len(words) > 1 and not _is_object(words[0]) and (_is_object(words[1]) or _is_switch(words[1], "cluster")):
+        return words[0].text.rpartition(":")[2]
+    return None
+
+
+_LISTS_ONLY = re.compile(r"/(?:stat(?:us)?|list\w*|prop(?:erties)?|priv(?:properties)?)(?::\w+)?\Z", re.IGNORECASE)
+"""The switches that change nothing, if no `Name=Value` follows."""
+
+
+def _is_object(word: Word) -> bool:
+    return word.text.lower() in OBJECTS or word.text.lower() in UNMODELLED_OBJECTS
+
+
+def _is_switch(word: Word, kind: str) -> bool:
+    typed = word.text.partition(":")[0]
+    return _documented(typed, (*KNOWN[kind], *UNMODELLED[kind])) is not None
+
+
+def _switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Word]]:
+    found: Switches = {}
+    arguments: list[Word] = []
+    known = KNOWN[kind]
+    rest = list(words)
+    while rest:
+        word = rest.pop(0)
+        if not word.text.startswith("/"):
+            arguments.append(word)
+            continue
+        typed, colon, after = word.text.partition(":")
+        documented = _documented(typed, known)
+        if documented is None:
+            unmodelled = _documented(typed, UNMODELLED[kind])
+            if unmodelled is not None:
+                reason = UNMODELLED[kind][unmodelled]
+                raise CommandError(f"{show(typed)} is not supported; {reason}", word.offset, Code.NOT_MODELLED)
+            plain = [_plain(each) for each in known]
+            owner = "cluster" if kind == "cluster" else f"cluster {kind}"
+            raise CommandError(f"'{owner}' has no switch {show(typed)}{hint(typed, plain)}", word.offset)
+        value = Word(after, word.offset + len(typed) + 1) if colon and after else None
+        if colon and value is None and rest:
+            value = rest.pop(0)  # KB 912397 writes a blank after the colon: /removecheck: "Software\..."
+        name = _plain(documented)
+        if value is not None and known[documented] is Takes.NOTHING:
+            raise CommandError(f"{show(typed)} does not take a value; remove {show(':' + value.text)}", word.offset)
+        if value is None and known[documented] is Takes.VALUE:
+            raise CommandError(f"{name} requires {_wanted(name)}", word.offset)
+        if name in found:
+            raise CommandError(f"{show(typed)} is specified more than once; remove the duplicate", word.offset)
+        found[name] = Switch(name, value, word.offset)
+    return found, arguments
+
+
+def _plain(documented: str) -> str:
+    return documented.replace("[", "").replace("]", "")
+
+
+def _wanted(name: str) -> str:
+    """What a switch's value would be, as one types it."""
+    if name.endswith("checkpoints"):
+        return f'a registry key, as in {name}:"SOFTWARE\\..."'
+    kinds = {
+        "/group": "a group, as in /group:NAME",
+        "/type": 'a resource type, as in /type:"Generic Service"',
+        "/moveto": "a group, as in /moveto:GROUP",
+        "/node": "a node, as in /node:NODE",
+        "/setowners": "a list of nodes, as in /setowners:NODE1,NODE2",
+        "/adddependency": "a resource, as in /adddependency:RESOURCE",
+        "/removedependency": "a resource, as in /removedependency:RESOURCE",
+    }
+    return kinds.get(name, f"a node, as in {name}:NODE")
+
+
+def _documented(typed: str, known: Sequence[str] | Mapping[str, object]) -> str | None:
+    """The documented switch that was typed, whole or abbreviated no further than its brackets allow."""
+    for each in known:
+        least, _, more = each.replace("]", "").partition("[")
+        if typed.lower().startswith(least) and (least + more).startswith(typed.lower()):
+            return each
+    return None
+
+
+def _too_many(word: Word) -> CommandError:
+    return CommandError(
+        f"unexpected argument {show(word.text)}; put quotes around values that contain spaces", word.offset
+    )
+
+
+def _only(switches: Switches) -> Switch:
+    """The one switch of a line; none is `/status`. Raises CommandError for two."""
+    if len(switches) > 1:
+        second = list(switches.values())[1]
+        raise CommandError(
+            f"unexpected second action {show(second.name)}; use a separate command for it", second.offset
+        )
+    return next(iter(switches.values()), Switch("/status", None, 0))
+
+
+def _patience(wait: Switch | None) -> int:
+    if wait is None:
+        return STATE_WAIT
+    return FOREVER if wait.value is None else number(wait.value, 0, 10**6, "the wait time in seconds") * SECOND
+
+
+def _nodes(word: Word, names: Names) -> tuple[str, ...]:
+    """`N1,N2`, each once. Raises CommandError."""
+    found: list[str] = []
+    for part in word.text.split(","):
+        node = named(Word(part.strip(), word.offset), names.nodes, "node")
+        if node in found:
+            raise CommandError(f"node {show(node)} is listed more than once; remove the duplicate", word.offset)
+        found.append(node)
+    return tuple(found)
+
+
+def _waits(wait: Switch | None, switch: Switch, waiting: tuple[str, ...]) -> int:
+    """How long the line waits. Raises CommandError where the switch is none that waits."""
+    if wait is not None and switch.name not in waiting:
+        raise CommandError(f"/wait cannot be used with {switch.name}; remove /wait", wait.offset)
+    return _patience(wait)
+
+
+# --- properties ---------------------------------------------------------------------------------------------
+
+
+_ASSIGNMENT = re.compile(r"(?P<name>[^=:]+)=(?P<value>.*)\Z", re.DOTALL)
+
+
+def _assignments(
+    switch: Switch, arguments: Sequence[Word], known: dict[str, str], kind: str, *, others: bool
+) -> tuple[tuple[tuple[str, Value], ...], str | None]:
+    """`/prop NAME=VALUE ...`: what is set; or `/prop[:NAME]`: the one that is listed. `others`: unknown ones may be."""
+    listed = switch.value
+    words = list(arguments)
+    if listed is not None and "=" in listed.text:
+        words, listed = [listed, *words], None
+    values = tuple(_assignment(word, known, kind, others=others) for word in words)
+    if values and listed is not None:
+        raise CommandError(
+            f"cannot show {show(listed.text)} and set {show(words[0].text)} in one command; use two commands",
+            words[0].offset,
+        )
+    if listed is None:
+        return values, None
+    name = find(listed.text, known)
+    if name is None and not others:
+        raise CommandError(f"unknown {kind} {show(listed.text)}{hint(listed.text, known)}", listed.offset)
+    return (), name or listed.text
+
+
+def _assignment(word: Word, known: dict[str, str], kind: str, *, others: bool) -> tuple[str, Value]:
+    """`Name=Value`: by the property's documented kind; one that is not documented is a DWORD if a number (assumed)."""
+    found = _ASSIGNMENT.match(word.text)
+    if found is None:
+        raise CommandError(f"expected a property as Name=Value, found {show(word.text)}", word.offset)
+    typed, text = found["name"], found["value"]
+    name = find(typed, known)
+    if name is None and not others:
+        raise CommandError(f"unknown {kind} {show(typed)}{hint(typed, known)}", word.offset)
+    value = Word(text, word.offset + len(typed) + 1)
+    plain, _, kind = text.rpartition(":")
+    made = FORMATS.get(kind.lower())
+    if made is None:
+        return name or typed, property_value(name or typed, value, known)
+    return name or typed, made(msgspec.structs.replace(value, text=plain))
+
+
+def _parts(word: Word) -> list[Word]:
+    return [Word(part.strip(), word.offset) for part in word.text.split(",") if part.strip()]
+
+
+FORMATS: dict[str, Callable[[Word], Value]] = {
+    "binary": lambda word: Value.binary(bytes(number(part, 0, 255, "a byte") for part in _parts(word))),
+    "dword": lambda word: Value.dword(number(word, 0, 2**32 - 1, "a DWORD")),
+    **dict.fromkeys(("str", "string"), lambda word: Value.sz(word.text)),
+    **dict.fromkeys(("expandstr", "expandstring"), lambda word: Value.expand_sz(word.text)),
+    **dict.fromkeys(("multistr", "multistring"), lambda word: Value.multi_sz([part.text for part in _parts(word)])),
+    "ularge": lambda word: Value.qword(number(word, 0, 2**64 - 1, "a ULARGE")),
+}
+"""`Name=Value[,Value]:Format` (TechNet cc776201, with the abbreviations of its examples; `str` is assumed)."""
+
+
+def property_value(name: str, word: Word, known: Mapping[str, str]) -> Value:
+    """The data that a property's text means. Raises CommandError for a number that is none, or too large."""
+    kind = known.get(name)
+    if kind == "number":
+        return Value.dword(number(word, 0, LIMITS.get(name, 2**32 - 1), f"property {name}"))
+    if kind is None and word.text.isdecimal() and word.text.isascii() and int(word.text) < 2**32:
+        return Value.dword(int(word.text))
+    return Value.sz(word.text)
+
+
+# --- resources ----------------------------------------------------------------------------------------------
+
+
+def _resource(
+    name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: Names
+) -> Request:
+    if "/create" in switches:
+        return _create(name, switches, wait, names)
+    for each in ("/group", "/type", "/separate"):
+        if each in switches:
+            raise CommandError(
+                f"{each} can only be used with /create; add /create or remove {each}", switches[each].offset
+            )
+    switch = _only(switches)
+    patience = _waits(wait, switch, ("/online", "/offline"))
+    if switch.name in ("/properties", "/privproperties"):
+        return _properties(name, switch, arguments, names)
+    if name is None:
+        if switch.name in ("/status", "/checkpoints", "/cryptocheckpoints"):
+            return OnResource(LISTS[switch.name], None)
+        raise CommandError(f"missing resource name{hint('', names.resources)}")
+    resource = named(name, names.resources, "resource")
+    if switch.value is not None:
+        return _resource_with(resource, switch, switch.value, names)
+    match switch.name:
+        case "/online" | "/offline":
+            return OnResource(ResourceVerb(switch.name[1:]), resource, patience)
+        case "/delete":
+            return Reconfigure(DeleteResource(resource))
+    return OnResource(LISTS[switch.name], resource)
+
+
+LISTS = {
+    "/status": ResourceVerb.STATUS,
+    "/fail": ResourceVerb.FAIL,
+    "/checkpoints": ResourceVerb.CHECKPOINTS,
+    "/cryptocheckpoints": ResourceVerb.CRYPTO,
+    "/listowners": ResourceVerb.OWNERS,
+    "/listdependencies": ResourceVerb.DEPENDENCIES,
+}
+"""What a switch without a value asks of a resource."""
+
+
+def _resource_with(resource: str, switch: Switch, value: Word, names: Names) -> Request:
+    """A switch with a value: `/addowner:NODE` and its like."""
+    changes: dict[str, Callable[[], Request]] = {
+        "/addcheckpoints": lambda: AddCheckpoints(resource, _keys(value)),
+        "/removecheckpoints": lambda: RemoveCheckpoints(resource, _keys(value)),
+        "/addowner": lambda: Reconfigure(AddOwner(resource, named(value, names.nodes, "node"))),
+        "/removeowner": lambda: Reconfigure(RemoveOwner(resource, named(value, names.nodes, "node"))),
+        "/moveto": lambda: Reconfigure(ChangeGroup(resource, named(value, names.groups, "group"))),
+        "/adddependency": lambda: Reconfigure(AddDependency(resource, named(value, names.resources, "resource"))),
+        "/removedependency": lambda: Reconfigure(RemoveDependency(resource, named(value, names.resources, "resource"))),
+    }
+    return changes[switch.name]()
+
+
+def _create(name: Word | None, switches: Switches, wait: Switch | None, names: Names) -> Request:
+    """`/create /group:G /type:T [/separate]`; a Resource Monitor of its own makes no difference here."""
+    if name is None:
+        raise CommandError("missing resource name before /create", switches["/create"].offset)
+    for switch in (*switches.values(), *((wait,) if wait is not None else ())):
+        if switch.name not in ("/create", "/group", "/type", "/separate"):
+            raise CommandError(f"{show(switch.name)} cannot be used with /create; remove it", switch.offset)
+    for needed in ("/group", "/type"):
+        if needed not in switches:
+            raise CommandError(f"/create requires {_wanted(needed)}", switches["/create"].offset)
+    group, kind = switches["/group"].value, switches["/type"].value
+    assert group is not None
+    assert kind is not None
+    return Reconfigure(
+        CreateResource(new_name(name, names.resources), named(group, names.groups, "group"), resource_type(kind))
+    )
+
+
+def new_name(word: Word, known: Sequence[str]) -> str:
+    """The name of what is created; one that is known already is that one. Raises CommandError for none."""
+    if not word.text.strip():
+        raise CommandError("the name must not be empty", word.offset)
+    return find(word.text, known) or word.text
+
+
+def resource_type(word: Word) -> ResourceType:
+    """The resource type of that name. Raises CommandError with the nearest one."""
+    return ResourceType(named(word, [each.value for each in ResourceType], "resource type"))
+
+
+def _properties(name: Word | None, switch: Switch, arguments: list[Word], names: Names) -> Request:
+    """`/prop` and `/priv`: "If you do not provide a resource name, properties for all resources are displayed"."""
+    common = switch.name == "/properties"
+    known, kind = ({**COMMON, **UNHEEDED}, "common property") if common else (PRIVATE, "private property")
+    values, listed = _assignments(switch, arguments, known, kind, others=not common)
+    resource = None if name is None else named(name, names.resources, "resource")
+    if not values:
+        return OnResource(ResourceVerb.COMMON if common else ResourceVerb.PRIVATE, resource, name=listed)
+    if resource is None:
+        raise CommandError(f"missing resource name{hint('', names.resources)}")
+    return SetParameters(resource, values, common)
+
+
+UNHEEDED = {"SeparateMonitor": "number", "DebugPrefix": "text"}
+"""Common properties that are stored and change nothing here: each resource has its own process anyway."""
+
+
+def _default(name: Word | None, switches: Switches, default: Switch, names: Names) -> Request:
+    """`/prop:NAME[,NAME] /usedefault`: a common property back to its default, a private one deleted."""
+    switch = next(iter(switches.values()), None)
+    if name is None or switch is None or switch.value is None or not switch.name.endswith("properties"):
+        right = "'cluster res RESOURCE /prop:RestartAction /usedefault'"
+        raise CommandError(f"/usedefault requires a resource and a property, as in {right}", default.offset)
+    resource, common = named(name, names.resources, "resource"), switch.name == "/properties"
+    known = {**COMMON, **UNHEEDED} if common else PRIVATE
+    values = tuple((find(each.text, known) or each.text, None) for each in _parts(switch.value))
+    return SetParameters(resource, values, common)
+
+
+def _keys(value: Word) -> tuple[str, ...]:
+    keys = tuple(value.text.split(","))
+    for key in keys:
+        if not key.strip("\\") or "\\\\" in key.strip("\\"):
+            raise CommandError(
+                f"{show(key)} is not a valid registry key; expected a key such as SOFTWARE\\...", value.offset
+            )
+    return keys
+
+
+# --- groups and nodes ---------------------------------------------------------------------------------------
+
+
+def _group(name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: Names) -> Request:
+    switch = _only(switches)
+    patience = _waits(wait, switch, ("/online", "/offline", "/moveto"))
+    if name is None:
+        if switch.name in ("/status", "/node"):
+            node = None if switch.value is None else named(switch.value, names.nodes, "node")
+            return OnGroup(GroupVerb.STATUS, None, node)
+        if switch.name == "/properties" and not arguments:
+            _, listed = _assignments(switch, arguments, GROUP_COMMON, "common property", others=False)
+            return OnGroup(GroupVerb.COMMON, None, name=listed)
+        raise CommandError(f"missing group name{hint('', names.groups)}")
+    if switch.name == "/create":
+        return Reconfigure(CreateGroup(new_name(name, names.groups)))
+    group = named(name, names.groups, "group")
+    match switch.name:
+        case "/delete":
+            return Reconfigure(DeleteGroup(group))
+        case "/setowners":
+            assert switch.value is not None
+            return Reconfigure(SetPreferredOwners(group, _nodes(switch.value, names)))
+        case "/listowners":
+            return OnGroup(GroupVerb.OWNERS, group)
+        case "/properties":
+            values, listed = _assignments(switch, arguments, GROUP_COMMON, "common property", others=False)
+            if values:
+                return Reconfigure(SetGroupProperties(group, values))
+            return OnGroup(GroupVerb.COMMON, group, name=listed)
+    node = None if switch.value is None else named(switch.value, names.nodes, "node")
+    match switch.name:
+        case "/moveto":
+            return OnGroup(GroupVerb.MOVE, group, node, MOVE_WAIT if wait is None else patience)
+        case "/node":
+            return OnGroup(GroupVerb.STATUS, group, node)
+    return OnGroup(GroupVerb(switch.name[1:]), group, node, patience)
+
+
+def _node(name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: Names) -> Request:
+    switch = _only(switches)
+    patience = _waits(wait, switch, ("/start", "/stop"))
+    node = None if name is None else named(name, names.nodes, "node")
+    match switch.name:
+        case "/evict":
+            if node is None:
+                raise CommandError(f"missing node name{hint('', names.nodes)}", switch.offset)
+            return Reconfigure(EvictNode(node))
+        case "/properties":
+            if arguments or (switch.value is not None and "=" in switch.value.text):
+                raise CommandError(
+                    "setting node properties is not supported; use /properties alone to list them", switch.offset
+                )
+            return OnNode(NodeVerb.COMMON, node)
+        case "/listinterfaces":
+            return OnNode(NodeVerb.INTERFACES, node)
+    return OnNode(NodeVerb(switch.name[1:]), node, FOREVER if wait is None else patience)

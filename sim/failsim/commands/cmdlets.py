@@ -1,0 +1,786 @@
+r"""Cmdlets: those of FailoverClusters that matter here, and the registry's on `HKLM:\` paths.
+
+Cmdlets are recognised by name and alias, parameters by name, by unambiguous beginning, by position, and as
+`-Name:value`. A pipe hands on one object that was named: `Get-ClusterResource Spooler | Stop-ClusterResource`.
+A property of a node or of the cluster is read and set as `(Get-ClusterNode NODE1).NodeWeight = 0`, and listed by
+`Get-ClusterNode | Format-Table Name, NodeWeight`. The event log is read with `Get-EventLog`, whose entries
+`Sort-Object TimeGenerated` puts in order.
+Sources: fact 35 (checkpoints), 116 (registry provider), 123-124 (clusters; `-Wait` waits to the end by default);
+         the pages of Get- and Set-ClusterQuorum, of 2008 R2 and of 2012 on, and of Start-ClusterNode.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import Any
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from failsim.cluster.database import PRIVATE
+from failsim.cluster.generation import SECOND
+from failsim.cluster.reconfiguration import (
+    AddDependency,
+    ChangeGroup,
+    CreateGroup,
+    CreateResource,
+    DeleteGroup,
+    DeleteResource,
+    EvictNode,
+    RemoveDependency,
+    SetDependencies,
+    SetDynamicQuorum,
+    SetLowerPriority,
+    SetNodeWeight,
+    SetPossibleOwners,
+    SetPreferredOwners,
+    SetQuorum,
+)
+from failsim.cluster.votes import Model
+from failsim.commands.arguments import (
+    Code,
+    CommandError,
+    MoreError,
+    Names,
+    Word,
+    find,
+    has_wildcards,
+    hint,
+    named,
+    number,
+    show,
+    target,
+)
+from failsim.commands.binding import Argument, bind
+from failsim.commands.cluster_exe import new_name, property_value, resource_type
+from failsim.commands.cmdlet_specs import FOLLOWED, PLAIN_ALIASES
+from failsim.commands.net_exe import on_service
+from failsim.commands.requests import (
+    FOREVER,
+    AddCheckpoints,
+    ClearValue,
+    ClusterVerb,
+    CopyItem,
+    CopyValue,
+    CreateKey,
+    DeleteKey,
+    DeleteValue,
+    DeleteValues,
+    Failback,
+    GroupVerb,
+    Listing,
+    NodeVerb,
+    OnCluster,
+    OnGroup,
+    OnNode,
+    OnResource,
+    QueryKey,
+    ReadEventLog,
+    ReadProperty,
+    Reconfigure,
+    RemoveCheckpoints,
+    Request,
+    ResourceVerb,
+    ServiceVerb,
+    SetParameters,
+    SetValue,
+    Shell,
+    Target,
+)
+from failsim.registry import Value
+from failsim.registry.values import Type
+
+_NEEDS_SCRIPT = "is supported only in a script; use a 'script:' step or a .ps1 file"
+_CRYPTO = "only registry checkpoints (-RegistryCheckpoint) are simulated"
+UNMODELLED: dict[str, dict[str, str]] = {
+    "Start-ClusterNode": {
+        **dict.fromkeys(
+            ("FixQuorum", "FQ", "ForceQuorum"), "start enough nodes to form a majority instead of forcing quorum"
+        ),
+        "PreventQuorum": "remove it to start the node normally",
+        "IgnorePersistentState": "remove it to let the roles return to their previous state",
+    },
+    "Set-ClusterQuorum": dict.fromkeys(
+        ("CloudWitness", "AccountName", "Endpoint", "AccessKey"),
+        "use -FileShareWitness, which has the same effect on quorum",
+    ),
+    "Add-ClusterCheckpoint": dict.fromkeys(
+        ("CryptoCheckpointName", "CryptoCheckpointType", "CryptoCheckpointKey"), _CRYPTO
+    ),
+    "Remove-ClusterCheckpoint": {"CryptoCheckpoint": _CRYPTO},
+    "Remove-ClusterGroup": {"RemoveResources": "remove each resource with Remove-ClusterResource first"},
+    "Remove-ClusterNode": {"CleanupDisks": "remove it, because disk cleanup is not simulated"},
+    "Get-ClusterOwnerNode": {"ResourceType": "use -Resource or -Group"},
+}
+"""Documented parameters that are not modelled, and what is possible instead."""
+
+UNMODELLED_CMDLETS = {
+    "Suspend-ClusterResource": "to take a resource offline, use Stop-ClusterResource",
+    "Resume-ClusterResource": "to bring a resource online, use Start-ClusterResource",
+}
+"""Documented cmdlets that are not modelled (fact 123)."""
+
+PIPED: dict[str, tuple[str, dict[str, str]]] = {
+    "Get-ClusterResource": (
+        "Name",
+        {
+            "ClusterResource": "Name",
+            "ClusterResourceFailure": "Name",
+            "ClusterParameter": "InputObject",
+            "ClusterCheckpoint": "ResourceName",
+            "ClusterOwnerNode": "Resource",
+            "ClusterResourceDependency": "Resource",
+        },
+    ),
+    "Get-ClusterGroup": ("Name", {"ClusterGroup": "Name", "ClusterOwnerNode": "Group"}),
+    "Get-ClusterNode": ("Name", {"ClusterNode": "Name"}),
+    "Get-Item": (
+        "Path",
+        dict.fromkeys(("Item", "ChildItem", "ItemProperty", "ItemPropertyValue"), "Path"),
+    ),
+}
+"""The cmdlets whose one object a pipe hands on: the parameter that names it, and by noun the one that takes it."""
+
+TYPES = {
+    "String": Type.SZ,
+    "ExpandString": Type.EXPAND_SZ,
+    "Binary": Type.BINARY,
+    "DWord": Type.DWORD,
+    "MultiString": Type.MULTI_SZ,
+    "QWord": Type.QWORD,
+    "None": Type.NONE,
+}
+"""The registry provider's names of types (about_Registry_Provider)."""
+
+MODELS: dict[str, Model] = {
+    "NodeMajority": Model.NODE_MAJORITY,
+    "NoWitness": Model.NODE_MAJORITY,
+    "NodeAndDiskMajority": Model.NODE_AND_DISK,
+    "DiskWitness": Model.NODE_AND_DISK,
+    "NodeAndFileShareMajority": Model.NODE_AND_SHARE,
+    "FileShareWitness": Model.NODE_AND_SHARE,
+    "DiskOnly": Model.DISK_ONLY,
+}
+"""What each parameter of Set-ClusterQuorum sets; the second of each kind came with 2012."""
+
+SHOWN_OTHERWISE = ("out-null", "out-host", "format-list", "fl")
+"""Ends of a pipe that only change what the shell shows of it."""
+
+_ONLY_SHOWN = ("Verbose", "Debug", "ErrorAction", "WarningAction", "Confirm")
+"""Common parameters that do not change what one command does. Whoever types it answers a prompt with yes."""
+
+NODE_PROPERTIES = ("Name", "ID", "State", "NodeWeight", "DynamicWeight")
+CLUSTER_PROPERTIES = ("Name", "DynamicQuorum", "WitnessDynamicWeight", "LowerQuorumPriorityNodeID")
+"""What can be read of a node and of the cluster; NodeWeight, DynamicQuorum and the priority can be set as well."""
+
+QUOTES = "\"'\u2018\u2019\u201a\u201b\u201c\u201d\u201e"
+"""With which a text begins, the typographic ones too (about_Quoting_Rules)."""
+
+Given = dict[str, Word]
+
+
+class _Call(Struct, frozen=True):
+    """One command of a pipeline."""
+
+    name: Word
+    arguments: list[Argument]
+
+
+def parse(line: str, names: Names, view: int, *, answered: bool = True) -> Request:
+    """What a line of one cmdlet, or of one object piped into another, asks for. Raises CommandError.
+
+    `answered`: somebody says yes where it asks.
+    """
+    if line.lstrip().startswith("("):
+        return _property_of(line, names)
+    calls = _pipeline(line)
+    while len(calls) > 1 and calls[-1].name.text.lower() in SHOWN_OTHERWISE:
+        calls.pop()
+    if len(calls) == 2 and calls[1].name.text.lower() in TABLES:
+        return _columns(calls, names)
+    if len(calls) > 2:
+        raise MoreError(
+            "a pipeline of more than two cmdlets requires a script; run the cmdlets separately", calls[2].name.offset
+        )
+    name = [cmdlet(call.name) for call in calls][-1]
+    if name == "Sort-Object":
+        return _sorted(calls, names)
+    given = _given(calls[-1], _handed_on(*calls) if len(calls) == 2 else None)
+    if name.split("-")[1] not in REQUESTS:
+        return _registry(name, given, view, answered=answered)
+    return request_of(name, given, names)
+
+
+def cluster_of(line: str) -> str:
+    """The cluster that a line names which `parse` has accepted; empty: none. Raises MoreError for several."""
+    if "cluster" not in line.lower() or not re.search(r"\W-c|quorum", line, re.IGNORECASE):
+        return ""
+    found = _PROPERTY_OF.match(line)
+    calls = (call for call in _pipeline(found["inner"] if found else line) if find(call.name.text, FOLLOWED))
+    clusters = {word.text.lower(): word.text for call in calls if (word := _given(call).get("Cluster"))}
+    if len(clusters) > 1:
+        raise MoreError("the line names more than one cluster")
+    return next(iter(clusters.values()), "")
+
+
+REQUESTS = (
+    *("ClusterResource", "ClusterResourceFailure", "ClusterGroup", "ClusterNode", "ClusterQuorum", "ClusterCheckpoint"),
+    *("ClusterOwnerNode", "ClusterResourceDependency", "ClusterParameter", "Service", "EventLog"),
+)
+"""The nouns of cmdlets that are no registry's."""
+
+
+def request_of(name: str, given: Given, names: Names) -> Request:
+    """What a cmdlet of the cluster asks for with these arguments. Raises CommandError."""
+    verb, noun = name.split("-")
+    match noun:
+        case "ClusterResource" | "ClusterResourceFailure":
+            return _resource(name, verb, given, names)
+        case "ClusterGroup":
+            return _group(name, verb, given, names)
+        case "ClusterNode":
+            return _node(name, verb, given, names)
+        case "ClusterQuorum":
+            return _quorum(name, verb, given)
+        case "ClusterCheckpoint":
+            return _checkpoint(name, verb, given, names)
+        case "ClusterOwnerNode":
+            return _owners(name, verb, given, names)
+        case "ClusterResourceDependency":
+            return _dependency(name, verb, given, names)
+        case "ClusterParameter":
+            return _parameter(name, verb, given, names)
+        case "Service":
+            return on_service(ServiceVerb(verb.lower()), _required(name, given, "Name"), names)
+        case "EventLog":
+            return _event_log(given, names)
+    raise CommandError(f"{name} is not supported")
+
+
+def cmdlet(word: Word) -> str:
+    """The cmdlet of that name. Raises CommandError with the nearest one."""
+    refused = find(word.text, UNMODELLED_CMDLETS)
+    if refused is not None:
+        problem = f"{refused} (disk maintenance mode) is not supported; {UNMODELLED_CMDLETS[refused]}"
+        raise CommandError(problem, word.offset, Code.NOT_MODELLED)
+    found = find(word.text, FOLLOWED) or PLAIN_ALIASES.get(word.text.lower())
+    if found is None:
+        raise MoreError(f"unknown command {show(word.text)}{hint(word.text, FOLLOWED)}", word.offset)
+    return found
+
+
+def _pipeline(line: str) -> list[_Call]:
+    """The commands of a line, each with its arguments. Raises CommandError."""
+    from failsim.shells.environment import SyntaxProblem  # noqa: PLC0415 - as above
+    from failsim.syntax.powershell.parser import read  # noqa: PLC0415 - only where there is a cmdlet
+
+    try:
+        _, _, parameters, blocks, body, *_ = read(line)
+    except SyntaxProblem as problem:
+        raise CommandError(problem.problem, problem.offset) from None
+    if len(body) != 1 or parameters or blocks:
+        raise MoreError(
+            "found more than one command on the line; write each command separately", body[1][1] if len(body) > 1 else 0
+        )
+    kind, at, *parts = body[0]
+    if kind != "pipeline" or any(part[0] != "command" for part in parts[0]):
+        raise MoreError(f"this statement {_NEEDS_SCRIPT}", at)
+    return [
+        _Call(_word(_literal(line, name)), [_argument(line, each) for each in given])
+        for _, _, _, name, given, _ in parts[0]
+    ]
+
+
+def program_words(line: str) -> list[Word]:
+    """The words that PowerShell passes to a program, from a line such as `& reg add 'KEY'`. Raises CommandError."""
+    call, *others = _pipeline(line)
+    if others or any(each.name for each in call.arguments):
+        raise MoreError(f"this program call {_NEEDS_SCRIPT}", call.name.offset)
+    return [call.name, *map(_word, call.arguments)]
+
+
+def _argument(line: str, node: Any) -> Argument:
+    kind, at, *what = node
+    if kind == "value":
+        return _literal(line, what[0])
+    if kind != "parameter":
+        raise MoreError(f"this expression {_NEEDS_SCRIPT}", at)
+    if what[1] is None:
+        return Argument(what[0], offset=at, value_offset=at)
+    return replace(_literal(line, what[1]), name=what[0], offset=at)
+
+
+_CONSTANTS = {"true": True, "false": False, "null": None}
+
+
+def _literal(line: str, node: Any) -> Argument:
+    """A value that needs no evaluation; the text of a list has commas. Raises MoreError."""
+    kind, at, *what = node
+    match kind:
+        case "const":
+            return Argument("", what[0], str(what[0]), at, at, quoted=line[at] in QUOTES)
+        case "number":
+            return Argument("", float(what[0][1]), what[1], at, at)
+        case "array":
+            items = [_literal(line, each).text or "" for each in what[0]]
+            if any("," in item for item in items):
+                raise MoreError(f"this expression {_NEEDS_SCRIPT}", at)
+            return Argument("", items, ",".join(items), at, at)
+        case "paren" if what[0][0] == "cast" and what[0][2] == "byte[]" and what[0][3][0] == "paren":
+            return _literal(line, what[0][3][2])  # ([byte[]](1,2))
+        case "var" if what[0].lower() in _CONSTANTS:
+            return Argument("", _CONSTANTS[what[0].lower()], f"${what[0]}", at, at)
+        case "var":
+            raise MoreError(f"variable {show('$' + what[0])} cannot be expanded here; replace it with its value", at)
+    raise MoreError(f"this expression {_NEEDS_SCRIPT}", at)
+
+
+def _word(argument: Argument) -> Word:
+    return Word(argument.text or "", argument.value_offset, bare=not argument.quoted)
+
+
+def _handed_on(producer: _Call, consumer: _Call) -> Argument:
+    """The argument that the piped object stands for. Raises CommandError where nothing fits."""
+    name, taker = cmdlet(producer.name), cmdlet(consumer.name)
+    if name not in PIPED:
+        raise MoreError(f"{name} is not supported at the start of a pipeline{hint(name, PIPED)}", producer.name.offset)
+    naming, takers = PIPED[name]
+    parameter = takers.get(taker.split("-")[1])
+    if parameter is None or taker in _ASKS_FOR_OWNED:
+        fitting = [each for each in FOLLOWED if each.split("-")[1] in takers]
+        raise MoreError(f"piping {name} to {taker} is not supported{hint(taker, fitting)}", consumer.name.offset)
+    given = _given(producer)
+    word = given.get("LiteralPath") or given.get(naming)
+    if word is None:
+        raise MoreError(f"only one object can be piped here; select it with -{naming}", producer.name.offset)
+    return Argument(parameter, word.text, word.text, word.offset, word.offset, quoted=not word.bare)
+
+
+_ASKS_FOR_OWNED = ("Add-ClusterResource", "Add-ClusterGroup")
+"""Their -Name is that of the new object, so a piped object is not their subject."""
+
+_LISTS = ("Owners", "ComputerName", "Value", "Property")
+"""The parameters for which a plain line may give a list."""
+
+
+def _given(call: _Call, piped: Argument | None = None) -> Given:
+    """The arguments of a plain line by parameter. A switch that is off is left out. Raises CommandError."""
+    name = cmdlet(call.name)
+    entry = FOLLOWED[name]
+    bound = bind(entry, call.arguments)
+    if piped is not None:  # PowerShell binds pipeline input last
+        if piped.name in bound.given:
+            problem = (
+                f"-{piped.name} of {name} is set by both an argument and the pipeline; pass the other arguments by name"
+            )
+            raise MoreError(problem, bound.given[piped.name].offset)
+        bound.given[piped.name] = piped
+    for parameter in bound.unmodelled:
+        raise _not_modelled(name, parameter, bound.given[parameter].offset)
+    given: Given = {}
+    for parameter, argument in bound.given.items():
+        if parameter == "WhatIf":
+            raise MoreError("a command with -WhatIf changes nothing; remove -WhatIf", argument.offset)
+        if parameter in entry.shell_only or parameter not in (*entry.spellings.values(), *_ONLY_SHOWN):
+            raise MoreError(f"-{argument.name or parameter} of {name} {_NEEDS_SCRIPT}", argument.offset)
+        word = _word(argument)
+        several = isinstance(argument.value, list) and parameter not in _LISTS
+        pattern = parameter in ("Name", "ResourceName") and parameter not in entry.strings and has_wildcards(word.text)
+        if several or pattern:
+            raise MoreError(f"the argument {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
+        if parameter in entry.values or (parameter in entry.switches and argument.value):
+            given[parameter] = word
+    return given
+
+
+def _not_modelled(name: str, parameter: str, offset: int = 0) -> CommandError:
+    """The error for a parameter that the cmdlet's entry does not model."""
+    entry = FOLLOWED[name]
+    if entry.others is None:
+        problem = f"-{parameter} of {name} is not supported{hint(parameter, entry.modelled)}"
+        return CommandError(problem, offset, Code.NOT_MODELLED)
+    instead = UNMODELLED.get(name, {}).get(parameter, "remove it")
+    kind = CommandError if name.split("-")[1] in REQUESTS else MoreError  # for a file it may be irrelevant
+    return kind(f"-{parameter} of {name} is not supported; {instead}", offset, Code.NOT_MODELLED)
+
+
+def _required(name: str, given: Given, parameter: str) -> Word:
+    word = given.get(parameter)
+    if word is None:
+        raise CommandError(f"{name} requires -{parameter}; add it to the command")
+    return word
+
+
+def _wait(given: Given) -> int | None:
+    """`-Wait s`: by default to the end, 0 not at all (fact 124)."""
+    if "Wait" not in given:
+        return FOREVER
+    return number(given["Wait"], 0, 10**6, "the wait time in seconds") * SECOND or None
+
+
+def _resource(name: str, verb: str, given: Given, names: Names) -> Request:
+    if verb == "Get" and "Name" not in given:
+        return OnResource(ResourceVerb.STATUS, None)
+    typed = _required(name, given, "Name")
+    if verb == "Add":
+        kind = given.get("Type") or _required(name, given, "ResourceType")
+        group = _required(name, given, "Group")
+        made = new_name(typed, names.resources)
+        return Reconfigure(CreateResource(made, named(group, names.groups, "group"), resource_type(kind)))
+    resource = named(typed, names.resources, "resource")
+    if verb == "Move":
+        return Reconfigure(ChangeGroup(resource, named(_required(name, given, "Group"), names.groups, "group")))
+    if verb == "Remove":
+        return Reconfigure(DeleteResource(resource))
+    verbs = {
+        "Start": ResourceVerb.ONLINE,
+        "Stop": ResourceVerb.OFFLINE,
+        "Test": ResourceVerb.FAIL,
+        "Get": ResourceVerb.STATUS,
+    }
+    waits = verb in ("Start", "Stop")
+    return OnResource(verbs[verb], resource, _wait(given) if waits else None)
+
+
+def _group(name: str, verb: str, given: Given, names: Names) -> Request:
+    if verb == "Get" and "Name" not in given:
+        return OnGroup(GroupVerb.STATUS, None)
+    typed = _required(name, given, "Name")
+    if verb == "Add":
+        return Reconfigure(CreateGroup(new_name(typed, names.groups)))
+    group = named(typed, names.groups, "group")
+    if verb == "Remove":
+        return Reconfigure(DeleteGroup(group))
+    node = named(given["Node"], names.nodes, "node") if "Node" in given else None
+    verbs = {"Start": GroupVerb.ONLINE, "Stop": GroupVerb.OFFLINE, "Move": GroupVerb.MOVE, "Get": GroupVerb.STATUS}
+    return OnGroup(verbs[verb], group, node, None if verb == "Get" else _wait(given))
+
+
+def _node(name: str, verb: str, given: Given, names: Names) -> Request:
+    if verb == "Remove":
+        return Reconfigure(EvictNode(named(_required(name, given, "Name"), names.nodes, "node")))
+    node = named(given["Name"], names.nodes, "node") if "Name" in given else None
+    if "Drain" in given:
+        to = named(given["TargetNode"], names.nodes, "node") if "TargetNode" in given else None
+        return OnNode(NodeVerb.DRAIN, node, FOREVER if "Wait" in given else None, to=to)
+    if "TargetNode" in given:
+        raise CommandError("-TargetNode can only be used with -Drain; add -Drain", given["TargetNode"].offset)
+    verbs = {
+        "Suspend": NodeVerb.PAUSE,
+        "Resume": NodeVerb.RESUME,
+        "Start": NodeVerb.START,
+        "Stop": NodeVerb.STOP,
+        "Get": NodeVerb.STATUS,
+    }
+    failback = named(given["Failback"], tuple(Failback), "-Failback value") if "Failback" in given else Failback.NO
+    clears = "ClearQuarantine" in given or "CQ" in given
+    return OnNode(verbs[verb], node, _wait(given), failback=Failback(failback), clears_quarantine=clears)
+
+
+def _quorum(name: str, verb: str, given: Given) -> Request:
+    if verb == "Get":
+        return OnCluster(ClusterVerb.QUORUM)
+    stated = [each for each in MODELS if each in given]
+    if len(stated) != 1:
+        problem = f"{name} requires exactly one of -{', -'.join(MODELS)}"
+        raise CommandError(problem, given[stated[1]].offset if stated else 0)
+    model = MODELS[stated[0]]
+    return Reconfigure(SetQuorum(model, None if model is Model.NODE_MAJORITY else given[stated[0]].text))
+
+
+TABLES = ("format-table", "ft")
+_PROPERTY_OF = re.compile(r"\s*\((?P<inner>[^()]*)\)\.(?P<name>\w*)\s*(?:=\s*(?P<value>\S+)\s*)?$")
+
+
+def _property_of(line: str, names: Names) -> Request:
+    """`(Get-ClusterNode N).NodeWeight`, with `= VALUE` to set it; of the cluster as well. Raises CommandError."""
+    found = _PROPERTY_OF.match(line)
+    if found is None:
+        raise MoreError(f"expected a property such as '(Get-ClusterNode NODE).NodeWeight', found {show(line.strip())}")
+    inner = _pipeline(" " * found.start("inner") + found["inner"])
+    call = inner[0]
+    node: str | None = None
+    if call.name.text.lower() not in ("get-clusternode", "get-cluster"):
+        nearest = hint(call.name.text, ("Get-ClusterNode", "Get-Cluster"))
+        raise CommandError(f"properties of {show(call.name.text)} are not supported here{nearest}", call.name.offset)
+    if len(inner) > 1 or (call.name.text.lower() == "get-cluster" and call.arguments):
+        raise MoreError(f"this expression {_NEEDS_SCRIPT}", call.name.offset)
+    if call.name.text.lower() == "get-clusternode":
+        node = named(_required("Get-ClusterNode", _given(call), "Name"), names.nodes, "node")
+    known = CLUSTER_PROPERTIES if node is None else NODE_PROPERTIES
+    prop = find(found["name"], known)
+    if prop is None:
+        raise CommandError(f"unknown property {show(found['name'])}{hint(found['name'], known)}", found.start("name"))
+    if found["value"] is None:
+        return ReadProperty(node, prop)
+    return assigned(node, prop, Word(found["value"], found.start("value")), names)
+
+
+def assigned(node: str | None, prop: str, word: Word, names: Names) -> Request:
+    """`(Get-ClusterNode NODE1).NodeWeight = 0`. Raises CommandError."""
+    match prop:
+        case "NodeWeight":
+            assert node is not None
+            return Reconfigure(SetNodeWeight(node, bool(number(word, 0, 1, prop))))
+        case "DynamicQuorum":
+            return Reconfigure(SetDynamicQuorum(bool(number(word, 0, 1, prop))))
+        case "LowerQuorumPriorityNodeID":
+            chosen = number(word, 0, len(names.nodes), "a node ID")
+            return Reconfigure(SetLowerPriority(names.nodes[chosen - 1] if chosen else None))
+    settable = "NodeWeight, DynamicQuorum and LowerQuorumPriorityNodeID"
+    raise CommandError(f"{prop} cannot be set; only {settable} can", word.offset)
+
+
+def _columns(calls: Sequence[_Call], names: Names) -> Request:
+    """`Get-ClusterNode | ft Name, DynamicWeight`: what is shown of each node. Raises CommandError."""
+    source, table = calls
+    if find(source.name.text, ("Get-ClusterNode",)) is None:
+        raise CommandError(
+            f"{table.name.text} is supported only after Get-ClusterNode, as in 'Get-ClusterNode | {table.name.text} "
+            "Name'"
+        )
+    given = _given(source)
+    columns = []
+    for each in (part for argument in table.arguments for part in _parts(_word(argument))):
+        column = find(each.text, NODE_PROPERTIES)
+        if column is None:
+            nearest = hint(each.text, NODE_PROPERTIES)
+            raise CommandError(f"unknown property {show(each.text)}{nearest}", each.offset)
+        columns.append(column)
+    node = named(given["Name"], names.nodes, "node") if "Name" in given else None
+    return OnNode(NodeVerb.STATUS, node, columns=tuple(columns))
+
+
+def _checkpoint(name: str, verb: str, given: Given, names: Names) -> Request:
+    if verb == "Get":
+        resource = named(given["ResourceName"], names.resources, "resource") if "ResourceName" in given else None
+        only_crypto = "CryptoCheckpoint" in given and "RegistryCheckpoint" not in given
+        pattern = given["CheckpointName"].text if "CheckpointName" in given else None
+        return OnResource(ResourceVerb.CRYPTO if only_crypto else ResourceVerb.CHECKPOINTS, resource, name=pattern)
+    key = given.get("CheckpointName")
+    if key is not None and ("ResourceName" not in given or "*" in key.text or "?" in key.text):
+        raise MoreError(f"searching for checkpoints that match {show(key.text)} {_NEEDS_SCRIPT}", key.offset)
+    resource = named(_required(name, given, "ResourceName"), names.resources, "resource")
+    if verb == "Add":
+        return AddCheckpoints(resource, (_required(name, given, "RegistryCheckpoint").text,))
+    return RemoveCheckpoints(resource, () if key is None else (key.text,))
+
+
+def _owners(name: str, verb: str, given: Given, names: Names) -> Request:
+    """Possible owners of a resource, preferred owners of a group."""
+    if ("Resource" in given) == ("Group" in given):
+        raise CommandError(f"{name} requires either -Resource or -Group")
+    resource = named(given["Resource"], names.resources, "resource") if "Resource" in given else None
+    group = named(given["Group"], names.groups, "group") if "Group" in given else None
+    if verb == "Get":
+        return OnGroup(GroupVerb.OWNERS, group) if resource is None else OnResource(ResourceVerb.OWNERS, resource)
+    word = _required(name, given, "Owners")
+    nodes = tuple(dict.fromkeys(named(each, names.nodes, "node") for each in _parts(word)))
+    if resource is not None:
+        if not nodes:
+            raise CommandError("a resource must have at least one possible owner; add a node to -Owners", word.offset)
+        return Reconfigure(SetPossibleOwners(resource, nodes))
+    assert group is not None
+    return Reconfigure(SetPreferredOwners(group, nodes))
+
+
+def _dependency(name: str, verb: str, given: Given, names: Names) -> Request:
+    resource = named(_required(name, given, "Resource"), names.resources, "resource")
+    if verb == "Get":
+        return OnResource(ResourceVerb.DEPENDENCIES, resource)
+    if verb == "Set":
+        return Reconfigure(SetDependencies(resource, _expression(_required(name, given, "Dependency"), names)))
+    provider = named(_required(name, given, "Provider"), names.resources, "resource")
+    return Reconfigure((AddDependency if verb == "Add" else RemoveDependency)(resource, provider))
+
+
+_DEPENDENCY = re.compile(r"\[(?P<name>[^\[\]]+)\]")
+
+
+def _expression(word: Word, names: Names) -> tuple[str, ...]:
+    """`[R1] and [R2]`: what a resource needs. Raises CommandError; `or` came with 2008 and is not modelled."""
+    found = tuple(
+        named(Word(each["name"], word.offset), names.resources, "resource") for each in _DEPENDENCY.finditer(word.text)
+    )
+    between = _DEPENDENCY.sub(" ", word.text).replace("(", " ").replace(")", " ").lower().split()
+    if "or" in between:
+        raise CommandError(
+            "'or' dependencies are not supported; only 'and' is simulated", word.offset, Code.NOT_MODELLED
+        )
+    if any(each != "and" for each in between) or (word.text.strip() and not found):
+        raise CommandError(
+            f"expected a dependency expression such as '[RESOURCE] and [RESOURCE]', found {show(word.text)}",
+            word.offset,
+        )
+    return tuple(dict.fromkeys(found))
+
+
+def _parameter(name: str, verb: str, given: Given, names: Names) -> Request:
+    resource = named(_required(name, given, "InputObject"), names.resources, "resource")
+    if verb == "Get":
+        return OnResource(ResourceVerb.PRIVATE, resource, name=given["Name"].text if "Name" in given else None)
+    typed = _required(name, given, "Name")
+    prop = find(typed.text, PRIVATE) or typed.text
+    if "Delete" in given:
+        return SetParameters(resource, ((prop, None),))
+    value = _required(name, given, "Value")
+    data = property_value(prop, value, PRIVATE) if value.bare or prop in PRIVATE else Value.sz(value.text)
+    return SetParameters(resource, ((prop, data),))
+
+
+def _event_log(given: Given, names: Names) -> ReadEventLog:
+    """`Get-EventLog System -ComputerName NODE1,NODE2 -Newest 10`: the newest first, node by node."""
+    log = _required("Get-EventLog", given, "LogName")
+    if log.text.lower() != "system":
+        raise CommandError(
+            f"event log {show(log.text)} is not simulated; cluster events are in the System log", log.offset
+        )
+    nodes = tuple(named(each, names.nodes, "node") for each in _parts(given.get("ComputerName", Word("", 0))))
+    newest = number(given["Newest"], 1, 10**6, "-Newest") if "Newest" in given else None
+    return ReadEventLog(nodes, newest)
+
+
+def _sorted(calls: Sequence[_Call], names: Names) -> ReadEventLog:
+    """`Get-EventLog ... | Sort-Object TimeGenerated`: what a reader of several logs does."""
+    if len(calls) != 2 or cmdlet(calls[0].name) != "Get-EventLog":
+        raise CommandError("Sort-Object is supported here only after Get-EventLog", calls[-1].name.offset)
+    by = _required("Sort-Object", _given(calls[1]), "Property")
+    if by.text.lower() != "timegenerated":
+        raise CommandError(f"sorting by {show(by.text)} is not supported; sort by TimeGenerated", by.offset)
+    return replace(_event_log(_given(calls[0]), names), by_time=True)
+
+
+def _registry(name: str, given: Given, view: int, *, answered: bool) -> Request:
+    _refuse_more(given)
+    path = given.get("LiteralPath") or _required(name, given, "Path")
+    goal = target(path, view, powershell=True)
+    if name in ("Copy-Item", "Move-Item", "Rename-Item") and not goal.key.names:
+        raise CommandError(
+            f"{show(path.text)} is the registry root; expected a key such as HKLM:\\SOFTWARE\\...", path.offset
+        )
+    match name:
+        case "New-Item":
+            if "Name" in given:
+                goal = replace(goal, key=goal.key / given["Name"].text)
+            force = "Force" in given
+            return CreateKey(goal, may_exist=force, parents=force, default=_data(given) if "Value" in given else None)
+        case "Remove-Item":
+            # Without -Recurse it asks, where there are subkeys (fact 116).
+            return DeleteKey(goal, recurse=answered or "Recurse" in given)
+        case "Clear-Item":
+            return DeleteValues(goal)
+        case "Get-Item":
+            return _listing(goal, Listing.VALUES)
+        case "Get-ChildItem":
+            return _listing(goal, Listing.CHILDREN, recurse="Recurse" in given)
+        case "Get-ItemProperty":
+            return _listing(goal, Listing.VALUES, _value_name(given["Name"]) if "Name" in given else None)
+        case "Copy-Item" | "Move-Item":
+            new = target(_required(name, given, "Destination"), view, powershell=True)
+            return CopyItem(goal, new, recurse="Recurse" in given, moves=name == "Move-Item")
+        case "Rename-Item":
+            renamed = replace(goal, key=goal.key.parent / _new_item(given, name))
+            return CopyItem(goal, renamed, recurse=True, moves=True, renames=True)
+    return _property(name, goal, given, view)
+
+
+def _refuse_more(given: Given) -> None:
+    """Only the shell knows what a pattern stands for, what a list means and what is made of an odd value.
+
+    Raises MoreError.
+    """
+    kind = (given.get("Type") or given.get("PropertyType") or Word("", 0)).text.lower()
+    for parameter, word in given.items():
+        in_bytes = parameter == "Value" and kind == "binary" and word.bare and word.text[:1] not in ("[", "$")
+        if any(mark in word.text for mark in _ODD) and not in_bytes:
+            raise MoreError(f"the argument {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
+
+
+_ODD = "*?[\"\t\n',$"
+"""What a name or a value of the registry has only where it stands for several, or was escaped."""
+
+
+def _listing(goal: Target, listing: Listing, name: str | None = None, *, recurse: bool = False) -> QueryKey:
+    return QueryKey(goal, name, recurse, listing=listing, shell=Shell.POWERSHELL)
+
+
+def _new_item(given: Given, name: str) -> str:
+    word = _required(name, given, "NewName")
+    if "\\" in word.text or not word.text:
+        raise CommandError(f"-NewName must be a key name without backslashes, found {show(word.text)}", word.offset)
+    return word.text
+
+
+def _property(name: str, goal: Target, given: Given, view: int) -> Request:
+    """The cmdlets that name one value of a key."""
+    value = _value_name(_required(name, given, "Name"))
+    match name:
+        case "Remove-ItemProperty":
+            return DeleteValue(goal, value)
+        case "Clear-ItemProperty":
+            return ClearValue(goal, value)
+        case "Get-ItemPropertyValue":
+            return _listing(goal, Listing.DATA, value)
+        case "Rename-ItemProperty":
+            return CopyValue(goal, value, goal, _value_name(_required(name, given, "NewName")), moves=True)
+        case "Copy-ItemProperty" | "Move-ItemProperty":
+            new = target(_required(name, given, "Destination"), view, powershell=True)
+            return CopyValue(goal, value, new, value, moves=name == "Move-ItemProperty")
+    data = _data(given)
+    adds = name == "New-ItemProperty"
+    keeps_type = not {"Type", "PropertyType"} & set(given)  # fact 184
+    return SetValue(goal, value, data, creates_key=False, may_exist=not adds or "Force" in given, keeps_type=keeps_type)
+
+
+def _value_name(word: Word) -> str:
+    if word.bare and "," in word.text:
+        raise CommandError(f"{show(word.text)} lists several value names; use a separate command for each", word.offset)
+    return "" if word.text.lower() == "(default)" else word.text
+
+
+_CONVERTED = re.compile(
+    r"\s*[-+]?(?:0x[0-9a-f]+|(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?)(?:[a-z]{1,2})?\s*|\s.*|.*\s|",
+    re.IGNORECASE | re.DOTALL,
+)
+
+
+def is_converted(text: str) -> bool:
+    """Whether PowerShell makes something of its own of a value: of a number in another form, or of nothing."""
+    plain = text.isdecimal() and text == str(int(text)) and int(text) < 2**32
+    return not plain and _CONVERTED.fullmatch(text) is not None
+
+
+def _data(given: Given) -> Value:
+    """The bytes that `-Value` and `-Type` say; without `-Type` a bare number is a DWord, else String."""
+    word = given.get("Value", Word("", 0))
+    if "Value" in given and is_converted(word.text):
+        raise MoreError(f"converting the value {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
+    kind_word = given.get("Type") or given.get("PropertyType")
+    if kind_word is None:
+        if not (word.bare and word.text.isdecimal()):
+            return Value.sz(word.text)
+        whole = number(word, 0, 2**32 - 1, "a DWord")
+        return Value.dword(whole) if whole < 2**31 else Value.qword(whole)  # the literal is an Int64 from there on
+    if find(kind_word.text, ("None", "Unknown")):
+        raise MoreError(f"the type {show(kind_word.text)} {_NEEDS_SCRIPT}", kind_word.offset)
+    found = find(kind_word.text, TYPES)
+    if found is None:
+        raise CommandError(f"unknown type {show(kind_word.text)}{hint(kind_word.text, TYPES)}", kind_word.offset)
+    match TYPES[found]:
+        case Type.DWORD:
+            return Value.dword(number(word, 0, 2**32 - 1, "a DWord"))
+        case Type.QWORD:
+            return Value.qword(number(word, 0, 2**64 - 1, "a QWord"))
+        case Type.BINARY:
+            return Value.binary(bytes(number(each, 0, 255, "a byte") for each in _parts(word)))
+        case Type.MULTI_SZ:
+            return Value.multi_sz([each.text for each in _parts(word) if each.text])
+        case Type.EXPAND_SZ:
+            return Value.expand_sz(word.text)
+    return Value.sz(word.text)
+
+
+def _parts(word: Word) -> list[Word]:
+    """The entries of a list: `1,2,0xff`."""
+    return [Word(part.strip(), word.offset) for part in word.text.split(",") if part.strip()]

@@ -1,0 +1,52 @@
+"""What people paste into `do:` that is no command of ours, and what to write instead.
+
+A change procedure is copied from a ticket, a shell's window or a word processor: with typographic quotes, and with
+commands of tools that no cluster needs told about. None of it is guessed at; each is refused at its place, with what to
+write.
+
+Sources: about_Quoting_Rules and about_Aliases of Windows PowerShell 5.1; cmd.exe's `&`, `&&` and `||`.
+"""
+
+from __future__ import annotations
+
+import re
+
+from failsim.commands.side_effects import IDLE
+
+__all__ = ["IDLE", "INSTEAD", "PROMPT", "TYPOGRAPHIC"]
+
+PROMPT = re.compile(
+    r"\s*(?:(?:(?:\[(?=[^]]*\]:)|[\w.\\-]+@(?=[\w.-]+ [A-Za-z]:\\))(?P<node>[^]\s]*)(?:\]:\s*| ))?"
+    r"(?:(?:\[PS\]|PS)\s*(?:[A-Za-z]\w*:[^>]*)?|[A-Za-z]:[^>]*)>+\s*|\$\s+)",
+    re.IGNORECASE,
+)
+"""What a shell prints before a command: `C:\\Users\\me>`, `PS C:\\>`, `$ `, on another node `[NODE1]: PS C:\\>` or
+`me@NODE1 C:\\Users\\me>`."""
+
+TYPOGRAPHIC = {
+    **dict.fromkeys("\u201c\u201d\u201e\u201f\u00ab\u00bb", '"'),
+    **dict.fromkeys("\u2018\u2019\u201a\u201b", "'"),
+    **dict.fromkeys("\u2010\u2011\u2012\u2013\u2014\u2015\u2212", "-"),
+}
+"""What a word processor makes of a quote or a dash, and what was typed."""
+_STEPS = "to wait, give the next step a delay such as 'at: +30s'"
+_NO_NEED = "remove it, because it has no effect on the simulated cluster"
+_KILL = "to end a resource's process, use a step with 'fault: fail' and 'resource: NAME'"
+_ON = "to run a command on another node, add 'on: NODE' to its step"
+_SHELL = "write the command without 'runas'"
+_WHOLE = "use the full path in each command instead"
+_SCRIPT = "variables, conditions and loops need a 'script:' step or a .ps1 or .cmd file"
+
+INSTEAD = {
+    "wait": _STEPS,
+    **dict.fromkeys(("taskkill", "stop-process", "kill", "pskill"), _KILL),
+    **dict.fromkeys(("enter-pssession", "ssh"), _ON),
+    "runas": _SHELL,
+    **dict.fromkeys(IDLE, _NO_NEED),
+    **dict.fromkeys(("cd", "set-location", "sl", "push-location", "pushd", "pop-location", "popd"), _WHOLE),
+    **dict.fromkeys(("set", "if", "for", "foreach", "while", "goto", "try", "function", "param"), _SCRIPT),
+    **dict.fromkeys(
+        ("cluadmin", "cluadmin.msc"), "use cluster.exe or a failover cluster cmdlet instead of the graphical tool"
+    ),
+}
+"""Commands of other tools, in small letters, and what to write where one would type them."""

@@ -1,0 +1,62 @@
+"""`net start` and `net stop`, and what PowerShell calls them.
+
+They are about the cluster service, or about a clustered service behind the cluster's back (fact 140).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from failsim.commands.arguments import Code, CommandError, Names, Word, hint, show
+from failsim.commands.requests import NodeVerb, Nothing, OnNode, OnService, Request, ServiceVerb
+from failsim.commands.services import CLUSTER_SERVICE, clustered, unknown_service
+
+SURE = ("/y", "/yes")
+"""`net stop SERVICE /y`: nobody is asked here anyway."""
+
+ELSEWHERE = (
+    *("accounts", "computer", "config", "continue", "file", "group", "help", "helpmsg", "localgroup", "name", "print"),
+    *("send", "session", "share", "statistics", "time", "use", "user", "view"),
+)
+"""What else `net` does: nothing of it touches a registry, a service or the cluster."""
+
+SWITCHES = ("fixquorum", "fq", "noquorumlogging", "nq", "debug", "resetquorumlog", "rq", "forcequorum", "fo")
+"""What the cluster service can be started with, after `-` or `/` (KB 258078; fact 89)."""
+
+
+def parse(words: Sequence[Word], names: Names) -> Request:
+    """What a line after `net` asks for. Raises CommandError."""
+    if words and (words[0].text.lower() in ELSEWHERE or [word.text.lower() for word in words] == ["start"]):
+        return Nothing()
+    if not words or words[0].text.lower() not in ("start", "stop"):
+        word = words[0] if words else Word("", 0)
+        raise CommandError(
+            f"unknown command {show('net ' + word.text)}{hint(word.text, ('start', 'stop'))}", word.offset
+        )
+    verb = ServiceVerb(words[0].text.lower())
+    named = [word for word in words[1:] if word.text.lower() not in SURE]
+    if not named:
+        raise CommandError("missing service name; add one, as in 'net stop clussvc'")
+    if len(named) > 1:
+        extra = show(named[1].text)
+        problem, code = f"unexpected argument {extra}; put quotes around values that contain spaces", Code.INVALID
+        if named[0].text.lower() in CLUSTER_SERVICE and named[1].text[1:].lower() in SWITCHES:
+            problem = f"{extra} is not supported; to make checkpoint saves fail, use 'fault: quorum-write-error'"
+            code = Code.NOT_MODELLED
+        raise CommandError(problem, named[1].offset, code)
+    return on_service(verb, named[0], names)
+
+
+def on_service(verb: ServiceVerb, service: Word, names: Names) -> Request:
+    """What is asked of the service of that name. Raises CommandError with the nearest one."""
+    if service.text.lower() in CLUSTER_SERVICE:
+        if verb is ServiceVerb.RESTART:
+            right = "use 'net stop clussvc' and then 'net start clussvc'"
+            raise CommandError(
+                f"restarting the Cluster service in one command is not supported; {right}", service.offset
+            )
+        return OnNode(NodeVerb(verb.value), None)
+    found = clustered(service.text, names)
+    if found is None:
+        raise unknown_service(service, names)
+    return OnService(names.services[found], verb)

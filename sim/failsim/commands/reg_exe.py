@@ -1,0 +1,303 @@
+"""`reg.exe`: add, delete, query, import, export, save, restore, copy, compare (facts 108-111).
+
+The switches of query and compare are TechNet's, pages cc742028 and cc742038; that `/s` does not go with a single value
+in a comparison is pg-fl.jp's.
+
+Errors that need no registry to be seen (a switch that is none, data that does not fit its type) are the line's.
+
+Data: what a type takes is not documented; it follows what Wine's own tests of reg.exe (programs/reg/tests/add.c, which
+are run on Windows as well) expect of Windows after XP: REG_DWORD_BIG_ENDIAN is stored like a REG_DWORD, an odd number
+of hex digits has a nought before it, REG_NONE is text, a REG_DWORD needs its data.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+
+from failsim.commands.arguments import Code, CommandError, Files, T, Word, hint, number, show, target
+from failsim.commands.requests import (
+    CANCELLED,
+    CompareKeys,
+    CopyKey,
+    DeleteKey,
+    DeleteValue,
+    DeleteValues,
+    ExportKey,
+    ImportFile,
+    Nothing,
+    QueryKey,
+    Request,
+    RestoreKey,
+    SaveKey,
+    Search,
+    SetValue,
+    Show,
+    Target,
+)
+from failsim.registry import Value, in_view, type_name, type_number
+from failsim.registry.values import Type
+
+SWITCHES = {
+    "add": {"/v": 1, "/ve": 0, "/t": 1, "/s": 1, "/d": 1, "/f": 0},
+    "delete": {"/v": 1, "/ve": 0, "/va": 0, "/f": 0},
+    "query": {"/v": 1, "/ve": 0, "/s": 0, "/f": 1, "/k": 0, "/d": 0, "/c": 0, "/e": 0, "/t": 1, "/z": 0, "/se": 1},
+    "import": {},
+    "export": {"/y": 0},
+    "save": {"/y": 0},
+    "restore": {},
+    "copy": {"/s": 0, "/f": 0},
+    "compare": {"/v": 1, "/ve": 0, "/s": 0, "/oa": 0, "/od": 0, "/os": 0, "/on": 0},
+}
+"""The switches of each operation, with the number of words that each takes."""
+
+HELP = ("/?", "-?")
+"""What asks a tool for its usage."""
+
+UNMODELLED = ("load", "unload", "flags")
+"""Operations that reg.exe documents and that touch nothing of a checkpoint."""
+
+ARGUMENTS = {
+    "import": 1,
+    "add": 1,
+    "delete": 1,
+    "query": 1,
+    "export": 2,
+    "save": 2,
+    "restore": 2,
+    "copy": 2,
+    "compare": 2,
+}
+LOCAL_ONLY = ("import", "export", "restore")
+
+Given = dict[str, Word]
+
+
+def parse(words: Sequence[Word], files: Files, view: int, *, answered: bool = True) -> Request:
+    """What a line after `reg` asks for; `answered`: somebody says yes where it asks. Raises CommandError."""
+    if not words:
+        raise CommandError("missing operation after 'reg'" + hint("", SWITCHES))
+    if any(word.text in HELP for word in words[:2]):
+        return Nothing(
+            f"REG Operation [Parameter List]\n  Operation  [ {' | '.join((*SWITCHES, *UNMODELLED)).upper()} ]"
+        )
+    verb = words[0].text.lower()
+    if verb in UNMODELLED:
+        raise CommandError(
+            f"'reg {verb}' is not supported; to change a key from a file, use 'reg import' or 'reg restore'",
+            words[0].offset,
+            Code.NOT_MODELLED,
+        )
+    if verb not in SWITCHES:
+        raise CommandError(f"unknown reg operation {show(words[0].text)}{hint(verb, SWITCHES)}", words[0].offset)
+    arguments, given = _sort(words[1:], verb)
+    if "/reg:32" in given:
+        view = 32
+        if "/reg:64" in given:
+            raise CommandError("/reg:32 and /reg:64 cannot be used together; remove one", given["/reg:64"].offset)
+    if verb == "import":
+        return import_file(arguments[0], files, view)
+    goal = target(arguments[0], view)
+    if verb in LOCAL_ONLY and goal.node is not None:
+        raise CommandError(
+            f"'reg {verb}' works only on the local computer; remove \\\\{goal.node}\\ from the key", arguments[0].offset
+        )
+    match verb:
+        case "add":
+            return _add(goal, given, confirmed=answered or "/f" in given)
+        case "delete":
+            return _delete(goal, given) if answered or "/f" in given else Nothing(CANCELLED)
+        case "query":
+            return _query(goal, given)
+        case "export":
+            return ExportKey(goal, arguments[1].text, "/y" in given)
+        case "save":
+            return SaveKey(goal, arguments[1].text, "/y" in given)
+        case "restore":
+            return RestoreKey(goal, arguments[1].text, _read(files.tree, arguments[1]))
+        case "copy":
+            return CopyKey(goal, target(arguments[1], view), "/s" in given)
+    return _compare(goal, arguments[1], given, view)
+
+
+def _sort(words: Sequence[Word], verb: str) -> tuple[list[Word], Given]:
+    """Arguments and switches. Raises CommandError for what is unknown, missing or too much."""
+    known = {**SWITCHES[verb], "/reg:32": 0, "/reg:64": 0}
+    arguments: list[Word] = []
+    given: Given = {}
+    rest = list(words)
+    while rest:
+        word = rest.pop(0)
+        switch = word.text.lower()
+        if not (word.bare and switch.startswith("/")):
+            arguments.append(word)
+        elif switch not in known:
+            raise CommandError(f"'reg {verb}' has no switch {show(word.text)}{hint(switch, known)}", word.offset)
+        elif switch in given:
+            raise CommandError(f"{show(word.text)} is specified more than once; remove the duplicate", word.offset)
+        elif verb == "query" and switch == "/v" and _only_names(rest, known):
+            given[NAMES_ONLY] = word
+        elif known[switch]:
+            if not rest:
+                raise CommandError(f"missing value for {show(word.text)}; add the value after it", word.offset)
+            given[switch] = rest.pop(0)
+        else:
+            given[switch] = word
+    wanted = ARGUMENTS[verb]
+    if len(arguments) < wanted:
+        raise CommandError(f"missing argument; expected 'reg {verb} {_usage(verb)}'")
+    if len(arguments) > wanted:
+        extra = arguments[wanted]
+        raise CommandError(
+            f"unexpected argument {show(extra.text)}; put quotes around values that contain spaces", extra.offset
+        )
+    return arguments, given
+
+
+NAMES_ONLY = "/v alone"
+"""`/v` without a name, which goes with `/f`: look in the names of values only (TechNet cc742028)."""
+
+
+def _only_names(rest: Sequence[Word], known: dict[str, int]) -> bool:
+    follows = bool(rest) and rest[0].bare and rest[0].text.lower() in known
+    return follows and any(word.bare and word.text.lower() == "/f" for word in rest)
+
+
+def _usage(verb: str) -> str:
+    return {"import": "FILE", "export": "KEY FILE", "save": "KEY FILE", "restore": "KEY FILE"}.get(
+        verb, "KEY KEY" if ARGUMENTS[verb] == 2 else "KEY ..."
+    )
+
+
+def _name(given: Given) -> str | None:
+    """The value that `/v` or `/ve` names; None where neither stands."""
+    if "/ve" in given:
+        if "/v" in given:
+            raise CommandError("/v and /ve cannot be used together; remove one", given["/ve"].offset)
+        return ""
+    return given["/v"].text if "/v" in given else None
+
+
+def _add(goal: Target, given: Given, *, confirmed: bool) -> Request:
+    """A value, by default the key's own: that is written, and emptied, where a key alone is named (fact 183)."""
+    name = _name(given)
+    kind = _type(given["/t"]) if "/t" in given else Type.SZ.value
+    separator = given["/s"].text if "/s" in given else "\\0"
+    return SetValue(goal, name or "", data(kind, given.get("/d"), separator), confirmed=confirmed)
+
+
+def data(kind: int, given: Word | None, separator: str = "\\0") -> Value:
+    """The bytes that `/t` and `/d` say. Raises CommandError for data that does not fit its type."""
+    word = given or Word("", 0)
+    match kind:
+        case Type.DWORD | Type.DWORD_BIG_ENDIAN:
+            if given is None:
+                raise CommandError(f"missing data for {type_name(kind)}; add /d and a number")
+            return Value(kind, Value.dword(number(word, 0, 2**32 - 1, "REG_DWORD data")).data)
+        case Type.QWORD:
+            return Value.qword(0 if given is None else number(word, 0, 2**64 - 1, "REG_QWORD data"))
+        case Type.SZ | Type.EXPAND_SZ | Type.LINK | Type.NONE:
+            return Value(kind, (word.text + "\0").encode("utf-16-le", "surrogatepass"))
+        case Type.MULTI_SZ:
+            return Value.multi_sz(_texts(word, separator))
+    if re.fullmatch("[0-9a-fA-F]*", word.text) is None:
+        raise CommandError(
+            f"invalid binary data {show(word.text)}; use hexadecimal digits, such as 0102ff", word.offset
+        )
+    return Value(kind, bytes.fromhex(word.text if len(word.text) % 2 == 0 else "0" + word.text))
+
+
+def _texts(word: Word, separator: str) -> list[str]:
+    """The texts between separators; one separator may stand at the end. Raises CommandError for an empty text."""
+    if len(separator) != 1 and separator != "\\0":
+        raise CommandError(f"the /s separator must be a single character, found {show(separator)}", word.offset)
+    texts = word.text.removesuffix(separator).split(separator)
+    if texts == [""]:
+        return []
+    if "" in texts:
+        raise CommandError(
+            f"REG_MULTI_SZ data cannot contain an empty string; remove the extra separator from {show(word.text)}",
+            word.offset,
+        )
+    return texts
+
+
+SEARCHING = ("/f", "/k", "/d", "/c", "/e", "/t")
+"""The switches that make a query a search; without `/f` its pattern is `*` (TechNet cc742028)."""
+
+
+def _query(goal: Target, given: Given) -> Request:
+    """`reg query`: what is listed, or looked for."""
+    separator = given["/se"].text if "/se" in given else "\\0"
+    if len(separator) != 1 and separator != "\\0":
+        raise CommandError(
+            f"the /se separator must be a single character, found {show(separator)}", given["/se"].offset
+        )
+    if "/k" in given and "/d" in given:
+        raise CommandError(
+            "/k and /d cannot be used together; omit both to search keys, names and data", given["/k"].offset
+        )
+    name = _name(given)
+    search = None
+    if any(switch in given for switch in SEARCHING):
+        search = Search(
+            text=given["/f"].text if "/f" in given else "*",
+            keys="/d" not in given and NAMES_ONLY not in given and name is None,
+            names="/d" not in given and "/k" not in given,
+            data="/k" not in given and NAMES_ONLY not in given,
+            types=_types(given["/t"]) if "/t" in given else (),
+            exact="/e" in given,
+            case="/c" in given,
+        )
+    return QueryKey(goal, name, "/s" in given, search=search, separator=separator, numbers="/z" in given)
+
+
+def _types(word: Word) -> tuple[int, ...]:
+    """`/t REG_SZ,REG_DWORD`. Raises CommandError."""
+    return tuple(_type(Word(part, word.offset)) for part in word.text.split(","))
+
+
+def _type(word: Word) -> int:
+    try:
+        return type_number(word.text)
+    except ValueError:
+        names = [f"REG_{each.name}" for each in Type]
+        raise CommandError(f"unknown type {show(word.text)}{hint(word.text, names)}", word.offset) from None
+
+
+def _compare(goal: Target, other: Word, given: Given, view: int) -> Request:
+    r"""`reg compare`: the second key may be a machine alone, which means the first one's path there."""
+    shown = [each for each in Show if each.value in given]
+    if len(shown) > 1:
+        raise CommandError(f"{shown[0]} and {shown[1]} cannot be used together; remove one", given[shown[1]].offset)
+    name = _name(given)
+    if name is not None and "/s" in given:
+        raise CommandError("/s cannot be used with /v or /ve; remove one", given["/s"].offset)
+    machine = other.text.startswith("\\\\") and "\\" not in other.text[2:].rstrip("\\")
+    second = Target(goal.key, other.text.strip("\\")) if machine else target(other, view)
+    return CompareKeys(goal, second, name, "/s" in given, shown[0] if shown else Show.DIFFERENCES)
+
+
+def _delete(goal: Target, given: Given) -> Request:
+    if "/va" in given:
+        if "/v" in given or "/ve" in given:
+            raise CommandError("/va cannot be used with /v or /ve; remove one", given["/va"].offset)
+        return DeleteValues(goal)
+    name = _name(given)
+    return DeleteKey(goal) if name is None else DeleteValue(goal, name)
+
+
+def import_file(word: Word, files: Files, view: int) -> ImportFile:
+    """What a `.reg` file of that name changes, in the 64- or 32-bit view. Raises CommandError."""
+    content = _read(files.reg, word)
+    return ImportFile(word.text, None if content is None else in_view(content, view), view)
+
+
+def _read(read: Callable[[str], T], word: Word) -> T:
+    """What a file beside the scenario holds. Raises CommandError for one that cannot be used."""
+    try:
+        return read(word.text)
+    except ValueError as error:
+        if isinstance(error, CommandError):
+            raise CommandError(error.problem, word.offset) from None
+        raise

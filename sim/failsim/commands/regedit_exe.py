@@ -1,0 +1,29 @@
+"""`regedit` at a prompt: a `.reg` file is imported, a key exported; nobody sees a window.
+
+Sources:  KB 310516 (`regedit /s FILE`); `/e FILE KEY`, `/a` and `/i`: general knowledge. `regedt32` starts the same.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from failsim.commands.arguments import CommandError, Files, Word, target
+from failsim.commands.reg_exe import import_file
+from failsim.commands.requests import ExportKey, Request
+
+IMPORTS = ("/s", "-s", "/i", "-i", "/c", "-c")
+EXPORTS = ("/e", "-e", "/a", "-a")
+
+
+def parse(words: Sequence[Word], files: Files, view: int) -> Request:
+    """What a line after `regedit` asks for; it asks nobody, as the person before it says yes. Raises CommandError."""
+    switches = [word for word in words if word.text.lower() in (*IMPORTS, *EXPORTS)]
+    rest = [word for word in words if word not in switches]
+    exports = any(word.text.lower() in EXPORTS for word in switches)
+    if exports and len(rest) == 2:
+        return ExportKey(target(rest[1], view), rest[0].text, overwrite=True)
+    if exports or len(rest) > 1:
+        raise CommandError("expected 'regedit /e FILE KEY' (export) or 'regedit /s FILE' (import)", words[0].offset)
+    if not rest:
+        raise CommandError("interactive regedit cannot be simulated; write the change as a 'reg add' command")
+    return import_file(rest[0], files, view)

@@ -1,0 +1,117 @@
+"""Which service a name means, and whether that service can belong to a resource of the cluster.
+
+`net` and the cmdlets accept a service's display name as well as its name (the pages of Stop-Service and net stop).
+
+Assumed:  a resource that does not state its service runs one of its own name, or one that is not known. A display name
+          that is not known has a space in it, or resembles the name of the service, its resource or a group. No
+          resource runs one of `OF_WINDOWS` unless it says so. The names in the tables are general knowledge.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+
+from failsim.cluster.plan import ClusterPlan, ResourceType
+from failsim.commands.arguments import Code, CommandError, Names, Word, find, has_wildcards, hint, show
+from failsim.history.resource_types import WITHOUT_SETTINGS
+
+CLUSTER_SERVICE = ("clussvc", "cluster service")
+
+SHOWN = {"print spooler": "spooler", "distributed transaction coordinator": "msdtc", "message queuing": "msmq"}
+"""Services that are often clustered, by display name."""
+
+OF_WINDOWS = {
+    "background intelligent transfer service": "bits", "dns client": "dnscache", "remote registry": "remoteregistry",
+    "sql server browser": "sqlbrowser", "sql server vss writer": "sqlwriter", "snmp service": "snmp",
+    "task scheduler": "schedule", "windows event log": "eventlog", "windows installer": "msiserver",
+    "windows remote management (ws-management)": "winrm", "windows time": "w32time", "windows update": "wuauserv",
+    "microsoft monitoring agent": "healthservice", "sms agent host": "ccmexec", "print spooler": "spooler",
+    "world wide web publishing service": "w3svc",
+}  # fmt: skip
+"""Services that run on each server by itself, by display name."""
+
+_NEEDED_BY_CLUSTER = ("rpcss", "dcomlaunch", "lanmanserver", "server", "netft", "clusdisk", "clusnet", "netman")
+"""Stopping one of these can stop the cluster service, which depends on it."""
+
+_OF_SQL = re.compile(r"sql server( agent)? \((.+)\)")
+_SQL_SERVICE = re.compile(r"mssqlserver|sqlserveragent|(?:mssql|sqlagent)\$.+")
+
+_WITHOUT_SERVICE = WITHOUT_SETTINGS | {
+    *(ResourceType.GENERIC_APPLICATION, ResourceType.GENERIC_SCRIPT, ResourceType.SHADOW_COPY_TASK),
+}
+
+
+def service_name(name: str) -> str:
+    """One name in lowercase for a service, whichever of its two is given: `mssql$crm` for `SQL Server (CRM)`."""
+    folded = name.lower()
+    sql = _OF_SQL.fullmatch(folded)
+    if sql is None:
+        return SHOWN.get(folded) or OF_WINDOWS.get(folded, folded)
+    agent, instance = sql.groups()
+    if instance == "mssqlserver":
+        return "sqlserveragent" if agent else instance
+    return f"{'sqlagent' if agent else 'mssql'}${instance}"
+
+
+def _is_well_known(name: str) -> bool:
+    """Whether both names of this service are known."""
+    plain = service_name(name)
+    return plain in SHOWN.values() or plain in OF_WINDOWS.values() or _SQL_SERVICE.fullmatch(plain) is not None
+
+
+def running_services(plan: ClusterPlan) -> dict[str, bool]:
+    """The resources that run a service, each with whether the name of that service is known."""
+    return {
+        name: plan.service_name(name) != name or "ServiceName" in each.properties or _is_well_known(name)
+        for name, each in plan.resources.items()
+        if each.type not in _WITHOUT_SERVICE or "ServiceName" in each.properties
+    }
+
+
+def clustered(name: str, names: Names) -> str | None:
+    """The service of a resource that has this name or display name, as `names.services` spells it."""
+    plain = service_name(name)
+    return find(name, names.services) or next((each for each in names.services if service_name(each) == plain), None)
+
+
+def matching(matches: Callable[[str], object], names: Names, *, display: bool) -> list[str]:
+    """The cluster service and the services of resources whose name, or `display` name, is known to match."""
+    found = [CLUSTER_SERVICE[0]] if matches(CLUSTER_SERVICE[display]) else []
+    for service, resource in names.services.items():
+        if resource in names.running and matches(_display_name(service) if display else service_name(service)):
+            found.append(service)
+    return found
+
+
+def _display_name(service: str) -> str:
+    plain = service_name(service)
+    if _SQL_SERVICE.fullmatch(plain):
+        agent = "" if plain.startswith("mssql") else " agent"
+        return f"sql server{agent} ({plain.partition('$')[2] or 'mssqlserver'})"
+    return next((shown for shown, name in (SHOWN | OF_WINDOWS).items() if name == plain), plain)
+
+
+def doubt_about(name: str, matches: Callable[[str], object], names: Names, *, display: bool) -> str:
+    """Why a name or pattern may also mean a service that matters to the cluster; empty: it certainly does not."""
+    if any(map(matches, _NEEDED_BY_CLUSTER)):
+        return "the Cluster service may depend on this service"
+    plain = service_name(name)
+    if plain in OF_WINDOWS.values():
+        return ""
+    for resource in (each for each, known in names.running.items() if not known):
+        return f"the service name of resource {show(resource)} is unknown; set ServiceName in its properties"
+    for service, resource in names.services.items():
+        if resource not in names.running or _is_well_known(service) or _is_well_known(name):
+            continue
+        similar = any(plain in each.lower() or each.lower() in plain for each in (service, resource, *names.groups))
+        if display or (not has_wildcards(name) and (" " in name or similar)):
+            return f"the display name of {show(service)} is unknown; use the service name"
+    return ""
+
+
+def unknown_service(word: Word, names: Names) -> CommandError:
+    """The error for a name that `clustered` does not find. Its code tells whether the service may be clustered."""
+    problem = f"unknown service {show(word.text)}{hint(word.text, (CLUSTER_SERVICE[0], *names.services))}"
+    doubt = doubt_about(word.text, word.text.lower().__eq__, names, display=False)
+    return CommandError(problem, word.offset, Code.UNCERTAIN_SERVICE if doubt else Code.UNCLUSTERED_SERVICE)

@@ -1,0 +1,317 @@
+"""The allow-list: which commands change no registry, service or cluster, and with which arguments.
+
+A command that is not in `ALLOWED` may change anything.
+
+Sources:  learn.microsoft.com windows-commands and the PowerShell module reference, the page of each command.
+Assumed:  no resource checkpoints the firewall rules, certificate stores, shares, scheduled tasks, event logs, local
+          groups or execution policy of a node. A mail or web request does not act on the nodes.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Collection, Sequence
+from typing import NamedTuple
+
+from failsim.commands import harmless_cmdlets as cmdlets
+from failsim.commands.harmless_sql import is_harmless_sql
+from failsim.commands.requests import (
+    Command,
+    CompareKeys,
+    ExportKey,
+    Nothing,
+    OnCluster,
+    OnGroup,
+    OnNode,
+    OnResource,
+    OnService,
+    QueryKey,
+    ReadEventLog,
+    ReadProperty,
+    SaveKey,
+)
+
+Arguments = Sequence["str | None"]
+
+
+def command_name(name: str) -> str:
+    """A command's name in lower case, without its folder, module or `.exe`."""
+    return re.split(r"[\\/]", name.strip('"'))[-1].lower().removesuffix(".exe").removesuffix(".com")
+
+
+def is_harmless(name: str, arguments: Arguments, *, piped: bool = False, declared: Collection[str] = ()) -> bool:
+    """Whether a program or cmdlet is harmless with these arguments. None stands for an unknown argument.
+
+    `piped`: it also reads from a pipe. `declared`: commands that the user has declared harmless.
+    """
+    rule = _BY_NAME.get(command_name(name))
+    allowed = rule is not None and not (piped and rule.runs_input) and rule.allows(arguments)
+    return allowed or is_declared(name, declared)
+
+
+def is_declared(name: str, declared: Collection[str]) -> bool:
+    """Whether the user has declared this command harmless, with or without the extension of a script."""
+    plain, *others = (re.sub(r"\.(?:cmd|bat|ps1)\Z", "", command_name(each)) for each in (name, *declared))
+    return plain in others
+
+
+def how_to_declare(name: str) -> str:
+    """The remedy for a command that is not in the allow-list."""
+    return f"if it does not change the registry, a service or the cluster, pass --harmless {name}"
+
+
+def condition_of(name: str) -> str:
+    """When a command is harmless, if that depends on its arguments; otherwise empty."""
+    rule = _BY_NAME.get(command_name(name), ALWAYS)
+    return "" if rule is ALWAYS else rule.when.replace("`", "'") + " (and without piped input)" * rule.runs_input
+
+
+def may_change(name: str) -> bool:
+    """Whether some arguments make this command itself change something. See `runs_code` for the exceptions."""
+    return _BY_NAME.get(command_name(name)) is not ALWAYS and not runs_code(name)
+
+
+def runs_code(name: str) -> bool:
+    """Whether this is a modelled cmdlet that only runs other code, such as `Invoke-Command`."""
+    return command_name(name) in _RUN_CODE
+
+
+def is_query(name: str, arguments: Arguments) -> bool:
+    """Whether `reg`, `sc`, `net` or `cluster` only reads, as far as its words show. A name in it may be unknown."""
+    pattern = _QUERIES.get(command_name(name))
+    line = "".join(("?" if word is None else re.sub(r"\s", "_", word.lower())) + " " for word in arguments)
+    return pattern is not None and re.fullmatch(pattern, line) is not None
+
+
+def only_reads(command: Command) -> bool:
+    """Whether a modelled command changes no registry, service or cluster."""
+    request = command.request
+    if isinstance(request, OnResource | OnGroup | OnNode | OnService):
+        return request.verb.value not in _CHANGES
+    return isinstance(request, _READS)
+
+
+_READS = (Nothing, QueryKey, CompareKeys, ExportKey, SaveKey, OnCluster, ReadEventLog, ReadProperty)
+_CHANGES = ("online", "offline", "fail", "move", "pause", "drain", "resume", "start", "stop", "restart")
+
+
+# --- rules for arguments --------------------------------------------------------------------------------------
+
+
+class Rule(NamedTuple):
+    """When a command is harmless. `when` is for the manual. `runs_input`: it executes what it reads from a pipe."""
+
+    when: str
+    allows: Callable[[Arguments], bool]
+    runs_input: bool = False
+
+
+ALWAYS = Rule("with any arguments", lambda _: True)
+
+_SWITCH = re.compile(r"[-/\u2013\u2014]+([^:=]*)[:=]?(.*)", re.DOTALL)
+
+
+def _known(arguments: Arguments) -> list[str] | None:
+    """The arguments in lower case; None if one is unknown."""
+    return None if None in arguments else [str(each).lower() for each in arguments]
+
+
+def _words(text: str) -> list[str]:
+    return text.split()
+
+
+def _switches(words: Sequence[str]) -> set[str]:
+    return {found[1] for word in words if (found := _SWITCH.match(word))}
+
+
+def _listed(words: str, prefix: str = "") -> str:
+    return ", ".join(f"`{prefix}{word}`" for word in words.split())
+
+
+def _subcommands(allowed: str) -> Rule:
+    """The first argument selects what the program does. Without arguments it prints its state or its help."""
+
+    def allows(arguments: Arguments) -> bool:
+        words = _known(arguments[:1])
+        return words is not None and all(word.lstrip("-/").partition(":")[0] in allowed.split() for word in words)
+
+    return Rule(f"with the subcommand {_listed(allowed)}", allows)
+
+
+def _only(allowed: str) -> Rule:
+    def allows(arguments: Arguments) -> bool:
+        words = _known(arguments)
+        return words is not None and _switches(words) <= {"?", *allowed.split()}
+
+    return Rule(f"with no switches other than {_listed(allowed)}", allows)
+
+
+def _without(refused: str) -> Rule:
+    def allows(arguments: Arguments) -> bool:
+        words = _known(arguments)
+        return words is not None and _switches(words).isdisjoint(refused.split())
+
+    return Rule(f"without the switches {_listed(refused)}", allows)
+
+
+def _matching(when: str, pattern: str) -> Rule:
+    """The whole command line matches. Spaces within an argument become `_`, so that it stays one word."""
+
+    def allows(arguments: Arguments) -> bool:
+        words = _known(arguments)
+        line = "".join(re.sub(r"\s", "_", word) + " " for word in words or ())
+        return words is not None and re.fullmatch(pattern, line) is not None
+
+    return Rule(when, allows, runs_input=True)
+
+
+_COMMON_SWITCHES = ("verbose", "debug", "confirm", "whatif", "wait", "force")
+_ANY_CMDLET = "ErrorAction EA ErrorVariable WarningAction Verbose PassThru"
+
+
+def _parameters(arguments: Arguments) -> list[tuple[str, str | None]]:
+    """A cmdlet's arguments as (name as typed in lower case, value). A positional argument has an empty name."""
+    found: list[tuple[str, str | None]] = []
+    takes_value = False
+    for argument in arguments:
+        named = re.fullmatch(r"[-\u2013\u2014]([A-Za-z]\w*)(?::(.*))?", argument or "", re.DOTALL)
+        if named is not None:
+            found.append((named[1].lower(), named[2] or ""))
+        elif takes_value:
+            found[-1] = (found[-1][0], argument)
+        else:
+            found.append(("", argument))
+        takes_value = named is not None and not named[2] and named[1].lower() not in _COMMON_SWITCHES
+    return found
+
+
+def _is_one_of(typed: str, names: str) -> bool:
+    """PowerShell accepts any prefix of a parameter's name."""
+    return bool(typed) and any(name.startswith(typed) for name in names.lower().split())
+
+
+def _without_parameters(refused: str) -> Rule:
+    def allows(arguments: Arguments) -> bool:
+        given = _parameters(arguments)
+        return ("", None) not in given and not any(_is_one_of(name, refused) for name, _ in given)
+
+    return Rule(f"without {_listed(refused, '-')}", allows)
+
+
+def _loads_assembly(arguments: Arguments) -> bool:
+    sources = [(name, value) for name, value in _parameters(arguments) if not _is_one_of(name, _ANY_CMDLET)]
+    return bool(sources) and all(
+        _is_one_of(name, "AssemblyName AN") or (_is_one_of(name, "Path LiteralPath") and _is_library(value))
+        for name, value in sources
+    )
+
+
+def _is_library(path: str | None) -> bool:
+    return path is not None and path.lower().endswith(".dll")
+
+
+def _invoke_sqlcmd(arguments: Arguments) -> bool:
+    given = _parameters(arguments)
+    queries = [value for name, value in given if not name or _is_one_of(name, "Query")]
+    if not queries or any(_is_one_of(name, "InputFile") for name, _ in given):
+        return False
+    return all(query is not None and is_harmless_sql(query) for query in queries)
+
+
+def _sqlcmd(arguments: Arguments) -> bool:
+    """Its switches are case-sensitive, and a value may follow without a space. Only `-Q` exits after the query."""
+    if None in arguments:
+        return False
+    words = [str(each) for each in arguments]
+    given = [(word[1:2], word[2:] or after) for word, after in zip(words, [*words[1:], ""], strict=False)]
+    switches = [pair for pair, word in zip(given, words, strict=True) if word.startswith(("-", "/"))]
+    letters = {letter for letter, _ in switches}
+    queries = (value for letter, value in switches if letter == "Q")
+    return bool(letters & {"Q", "L", "?"}) and not letters & {"i", "q"} and all(map(is_harmless_sql, queries))
+
+
+# --- the table ------------------------------------------------------------------------------------------------
+
+_QUERY = "with a query that is known and only reads or changes databases"
+
+PROGRAMS = {
+    **dict.fromkeys(
+        _words(
+            "7z 7za arp attrib cacls certreq chcp choice cipher clip comp compact copy curl del driverquery erase "
+            "eventcreate eventvwr expand fc find findstr getmac gpresult hostname icacls klist logevent logger mode "
+            "more move nbtstat netstat notepad nslookup pathping ping pslist psloggedon qappsrv query quser qwinsta "
+            "ren rename robocopy sendmail sleep sort systeminfo takeown tasklist timeout tracert tree unzip waitfor "
+            "where whoami xcopy"
+        ),
+        ALWAYS,
+    ),
+    "at": _matching("to list or delete jobs", r"(?:\\\\\S+ )?(?:\d+ )?(?:/(?:delete|yes) )*"),
+    "auditpol": _subcommands("get list backup"),
+    "bitsadmin": _subcommands("transfer list info"),
+    "blat": _without("install installsmtp installnntp installpop3 installimap savesettings profile"),
+    "certutil": _only(
+        "addstore asn backup backupdb backupkey ca.cert ca.chain cainfo catemplates config crl csp decode decodehex "
+        "delstore dump encode encodehex enterprise exportpfx f getconfig getcrl getreg hashfile importpfx isvalid out "
+        "p ping pingadmin repairstore restrict silent split store urlcache urlfetch user v verify verifystore view"
+    ),
+    "chkdsk": _only("scan v i c"),
+    "fltmc": _subcommands("filters instances volumes"),
+    "fsutil": _matching("with `fsinfo`, `file` or a query", r"(?:fsinfo|file|volume diskfree|\S+ query\S*) .*|"),
+    "iisreset": _matching("with `/status`", r"(?:[^-/]\S* )?[-/]status "),
+    "ipconfig": _only("all allcompartments displaydns flushdns registerdns"),
+    "logman": _without("rc xml config"),
+    "netsh": _matching(
+        "with `show`, `dump`, or a firewall rule",
+        r"(?:-r \S+ )?(?:(?:(?!(?:add|set|delete|reset|exec) )\w+ ){0,4}(?:show|dump)"
+        r"|(?:advfirewall )?firewall (?:add|set|delete)|advfirewall export) .*",
+    ),
+    "nltest": _only("server query sc_query sc_verify dclist dcname dsgetdc dsgetsite domain_trusts parentdomain force"),
+    "powercfg": _subcommands("list l query q getactivescheme availablesleepstates a"),
+    "route": _subcommands("print"),
+    "schtasks": _only("query change enable disable delete end tn s u p f fo v nh xml"),
+    **dict.fromkeys(("sqlcmd", "osql", "isql"), Rule(_QUERY, _sqlcmd, runs_input=True)),
+    "tar": _without("to-command use-compress-program checkpoint-action"),
+    "tzutil": _subcommands("g l"),
+    "vssadmin": _subcommands("list create delete"),
+    "w32tm": _without("config register unregister debug"),
+    "wevtutil": _subcommands("el enum-logs gl get-log gli get-loginfo qe query-events epl export-log cl clear-log"),
+    "wmic": _matching("with `get` or `list`", r"(?!(?:.* )?(?:call|set|create|delete) )(?:.* )?(?:get|list) .*"),
+    "zip": _without("tt unzip-command"),
+}
+"""Programs, in lower case."""
+
+CMDLETS = {
+    **dict.fromkeys((*cmdlets.QUIET, *cmdlets.LOOKING, *cmdlets.MODELLED, *cmdlets.UNRELATED), ALWAYS),
+    **{name: ALWAYS for names in cmdlets.READ_ONLY.values() for name in names},
+    "Add-Type": Rule("to load an assembly, not to compile code", _loads_assembly),
+    "Import-PSSession": _without_parameters("AllowClobber"),
+    "Invoke-Sqlcmd": Rule(_QUERY, _invoke_sqlcmd, runs_input=True),
+    "Out-GridView": _without_parameters("PassThru OutputMode"),
+    "Test-Cluster": _without_parameters("Disk Pool Force"),
+    "Test-ComputerSecureChannel": _without_parameters("Repair"),
+}
+
+ALLOWED = {**PROGRAMS, **CMDLETS}
+
+_QUERIES = {
+    "reg": r"(?:query|export|save|compare) .*",
+    "sc": r"(?:(?:\\\\\S+|\?) )?(?:query|queryex|q[cdft]\w*|sdshow|enumdepend|get\w+name) .*",
+    **dict.fromkeys(("net", "net1"), r"start |(?:use|user|view|session|share|localgroup|group|time|send|help\w*) .*"),
+    "cluster": r"(?:/cluster:\S+ |[^/?]\S* )?(?:(?:res|resource|group|node) (?:[^/]\S* )?)?"
+    r"(?:/(?:stat|status|list|listowners|listdep|ver|version|node:\S+|check|checkpoints|priv|prop) )*",
+}
+"""Command lines of the modelled programs that only read; `?` is an unknown word."""
+
+ASKING = _words("comp fc netstat nltest nslookup ping query quser qwinsta tasklist where wmic")
+"""Harmless programs whose exit code says what they found. The others are assumed to succeed."""
+
+IDLE = (
+    *("rem", "#", "echo", "write-host", "write-output", "write-verbose", "write-warning", "read-host", "pause"),
+    *("cls", "title", "color", "chcp", "setlocal", "endlocal", "cd", "chdir", "pushd", "popd", "set-location"),
+    *("import-module", "hostname", "whoami", "get-date", "start-transcript", "stop-transcript"),
+    *("exit", "exit-pssession"),
+)
+"""First words of pasted lines that concern only the console or the session, so that `do:` does not need them."""
+
+_BY_NAME = {name.lower(): rule for name, rule in ALLOWED.items()}
+_RUN_CODE = frozenset(name.lower() for name in cmdlets.RUN_CODE)

@@ -1,0 +1,168 @@
+"""What was typed into a shell, or stands in a script: commands with their places, and nothing around them.
+
+Knows:    remarks, `^` and a backtick that continue a line, and blocks for other nodes, which hold several.
+Sources:  about_Line_Editing and about_Comments of Windows PowerShell 5.1; cmd.exe's `help cmd`.
+Errors:   `ScenarioError` for bytes that are no text, and for a format that is not supported (`formats`).
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from failsim.commands.hints import IDLE, PROMPT
+from failsim.commands.parse import PROGRAMS
+from failsim.syntax.procedure_file import read_saved
+from failsim.syntax.yaml_document import Item
+from failsim.text import WESTERN
+
+REMARK = re.compile(r"\s*(?:@?rem\b|::|#|//\s)", re.IGNORECASE)
+
+LEAVES = ("exit", "exit-pssession")
+SESSION = re.compile(
+    r"(?:Enter-PSSession|etsn)\s+(?:[^;|]*?-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"'-][^\s\"']*).*",
+    re.IGNORECASE,
+)
+"""What has the lines after it typed on another node, until one of LEAVES."""
+
+_AT_KEY = re.compile(r"\bPS (HKLM:[^>]*)>", re.IGNORECASE)
+"""A prompt that says in which key somebody is."""
+
+_LOOP = re.compile(r"\bfor\s+(?:/[a-z]\s+)?(?:\"[^\"]*\"\s+)?%[a-z]\s+in\b", re.IGNORECASE)
+_LETTER = re.compile(r"(?<!%)%(?=(?:~[a-z]*)?[a-z](?![\w%]))", re.IGNORECASE)
+
+_GOES_ON = re.compile(r"(?:(?<=\s)`|\^)\Z")
+_ASKS_FOR_MORE = re.compile(r"(?:>>|More\?) ?")
+"""What a shell prints before the rest of a line."""
+
+_BLOCK = re.compile(rf"(?:{PROMPT.pattern})?(?:Invoke-Command|icm)\b", re.IGNORECASE)
+"""A command whose braces may hold several lines."""
+
+_STARTS = (
+    *("ping", "timeout", "sleep", "etsn", "icm", "psexec", "winrs", "ssh", "shutdown", "cmd", "powershell", "pwsh"),
+)
+"""What begins a command, besides the programs that change something themselves."""
+
+_CMDLET = re.compile(r"[a-z]+-[a-z]+\b", re.IGNORECASE)
+
+
+class Typed(Item):
+    """A text as it was typed; `parts`: offset, line and column of each piece of it that begins on a line of its own."""
+
+    __slots__ = ("parts",)
+
+    def __init__(self, text: str, parts: Sequence[tuple[int, int, int]]) -> None:
+        _, line, column = parts[0]
+        super().__init__(text, line, column)
+        self.parts = tuple(parts)
+
+    def place(self, offset: int) -> tuple[int, int]:
+        start, line, column = next(part for part in reversed(self.parts) if part[0] <= max(0, offset))
+        return line, column + max(0, offset) - start
+
+    def cut(self, start: int, end: int | None = None) -> Typed:
+        """What stands between two characters of it, without the blanks around."""
+        text = self.value[start:end]
+        start += len(text) - len(text.lstrip())
+        later = [(offset - start, line, column) for offset, line, column in self.parts if offset > start]
+        return Typed(text.strip(), [(0, *self.place(start)), *later])
+
+
+def text_of(data: bytes | str, file: str, code_page: int = WESTERN) -> str:
+    """The text of a file as an editor, a shell or a mail program saved it, with LF endings. Raises ScenarioError."""
+    return read_saved(data, file, code_page).text
+
+
+def lines(text: str) -> Iterator[Typed]:
+    """The lines that say something, each with those that continue it."""
+    whole, parts = "", list[tuple[int, int, int]]()
+    every = re.split(r"\r\n|\r|\n", text)
+    for number, line in enumerate(every, 1):
+        asked = _ASKS_FOR_MORE.match(line) if parts else None
+        start = asked.end() if asked else len(line) - len(line.lstrip()) if whole.endswith((" ", "\t")) else 0
+        parts.append((len(whole), number, start + 1))
+        whole += line[start:]
+        goes_on = None if REMARK.match(whole) else _GOES_ON.search(whole)
+        if goes_on is not None:
+            whole = whole[: goes_on.start()]
+            continue
+        if PROMPT.match(whole) and every[number : number + 1] != [] and every[number].startswith(">>"):
+            whole += " " if whole.rstrip().endswith(("|", ",")) else "\n"
+            continue
+        if _BLOCK.match(whole) and _open(whole) > 0:
+            whole += "\n"
+            continue
+        if whole.strip():
+            yield Typed(whole, parts).cut(0)
+        whole, parts = "", []
+    if whole.strip():
+        yield Typed(whole, parts).cut(0)
+
+
+def behind_prompts(text: str) -> str:
+    """The script that somebody has typed in a terminal: no prompts and no output; all stands on its line."""
+    found: list[str] = []
+    node: str | None = None
+    key = ""
+    for line in text.split("\n"):
+        prompt, more = PROMPT.match(line), _ASKS_FOR_MORE.match(line)
+        if prompt is None:
+            kept = begins_a_command(Typed(line.strip() or " ", [(0, 1, 1)]))
+            found.append(" " * more.end() + line[more.end() :] if more else line if kept else "")
+            continue
+        typed, there = line[prompt.end() :], prompt["node"]
+        if SESSION.fullmatch(typed.strip()) or (there and typed.strip().lower() in LEAVES):
+            typed = ""
+        typed, key = where_it_stands(prompt, typed, key)
+        if typed.strip() and there != node:
+            # A session knows its own variables, as a block does that is sent there.
+            typed = ("}; " if node else "") + (f"Invoke-Command {there} {{ " if there else "") + typed
+            node = there
+        found.append(" " * prompt.end() + typed if typed else "")
+    return "\n".join(found) + (" }" if node else "")
+
+
+def where_it_stands(prompt: re.Match[str], typed: str, key: str) -> tuple[str, str]:
+    """What was typed behind a prompt, with the way to the key that the prompt names, and that key; `key`: the last."""
+    at = _AT_KEY.search(prompt[0])
+    now = at[1] if at else ""
+    return (f"Set-Location '{now or 'C:'}'; {typed}", now) if typed.strip() and now != key else (typed, key)
+
+
+def in_sessions(text: str) -> str:
+    """The script that is typed in PowerShell: what a session on another node is told is a block that is sent there."""
+    found, there = [], False
+    for line in text.split("\n"):
+        opened = SESSION.fullmatch(line.strip())
+        leaves = opened is not None or line.strip().lower() in LEAVES
+        closed = "} " if there and leaves else ""
+        if opened is not None:
+            line = f"{closed}Invoke-Command {opened['nodes']} {{"
+        elif closed:
+            line = closed
+        there = opened is not None or (there and not leaves)
+        found.append(line)
+    return "\n".join(found) + (" }" if there else "")
+
+
+def as_in_a_file(text: str) -> str:
+    """What is typed at cmd.exe as a batch file has it: there a loop's letter has two signs, `%%i`."""
+    return "\n".join(_LETTER.sub("%%", line) if _LOOP.search(line) else line for line in text.split("\n"))
+
+
+def tool_of(line: Typed) -> str:
+    """What is called, in small letters: `echo` of `echo.`, `reg` of `REG.EXE add`."""
+    return re.split(r"[\s.:,;(]", line.value.lower(), maxsplit=1)[0]
+
+
+def begins_a_command(line: Typed) -> bool:
+    """Whether a line is none of what commands print, as far as its first word tells."""
+    if re.fullmatch(r"[A-Z][a-z]+|\w+-click\b.*", line.value):
+        return False  # `Timeout` above a column, `Right-click ...`
+    return tool_of(line) in (*PROGRAMS, *_STARTS, *IDLE) or _CMDLET.match(line.value) is not None
+
+
+def _open(text: str) -> int:
+    """How many braces a text leaves open."""
+    bare = re.sub(r"\"[^\"]*\"|'[^']*'", "", text)
+    return bare.count("{") - bare.count("}")

@@ -1,0 +1,495 @@
+"""The world: a cluster, its nodes' registries and the quorum disk, and the operations that run there over time.
+
+This is the state of a run and the loop that carries its operations: what each asks for is performed by the
+`Interpreter` that the world is given. Effects that take time fly (`flights`), the others are done at once.
+
+Faults:  see `failsim.driver.handlers.faults`; each is a change of this state.
+Holds:   a run is a function of scenario and choices; a copy of a world goes on as the original does.
+Units:   microseconds of simulated time.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from itertools import compress
+from operator import is_not
+from typing import Any
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from failsim.checkpoint.effects import Checkpoint
+from failsim.checkpoint.engine import SOURCE
+from failsim.checkpoint.store import Tenure
+from failsim.cluster import conditions, effects, state
+from failsim.cluster.effects import Operation
+from failsim.cluster.plan import ClusterPlan
+from failsim.cluster.profile import GENERATIONS, Span, Window
+from failsim.cluster.state import Cluster, NodeState
+from failsim.driver.core import ties
+from failsim.driver.core.beats import Beats
+from failsim.driver.core.choices import Choices
+from failsim.driver.core.databases import AwaitListing, AwaitUpdate, Databases
+from failsim.driver.core.flights import ANY_CHANGE, IN_FLIGHT, Flight, Running, in_order
+from failsim.driver.core.ground import Clock, Disk, Ground, Machine, UnreachableError
+from failsim.driver.core.recorder import Recorder
+from failsim.driver.core.running_script import Playing
+from failsim.history import events
+from failsim.history.ledger import Ledger
+from failsim.registry import KeyPath, KeyTree, Win32
+from failsim.scenario.model import Step
+from failsim.shells.filesystem import Content, Place
+
+
+class Reply(Struct, frozen=True):
+    """The operation that a command started has ended, with this error or none."""
+
+    command: int
+    error: Win32 | None
+
+
+class AwaitReply(Struct, frozen=True):
+    """Answered with the error, or None, when the operation that the command started has ended."""
+
+    command: int
+
+
+class Save(Struct, frozen=True):
+    """A save in flight: the event that began it, and what it said."""
+
+    event: int
+    node: str
+    checkpoint: Checkpoint
+    version: int
+    trigger: events.Trigger
+
+
+class Ended(Struct, frozen=True):
+    """An operation has come to its end."""
+
+    operation: Operation
+
+
+class Killed(Struct, frozen=True):
+    """Nothing is sent to the operation of this number any more."""
+
+    number: int
+
+
+class DiskReported(Struct, frozen=True):
+    """The store has found something on the quorum disk while it was asked for what these events caused."""
+
+    because: tuple[int, ...]
+
+
+Performers = dict[type, Callable[["World", Running, Any], Any]]
+"""How each effect is performed, by its type: its answer, or IN_FLIGHT."""
+
+Landings = dict[type, Callable[["World", Running, Flight], Any]]
+"""What an effect that took time is answered when it comes due, by its type; the others get their flight's answer."""
+
+Notices = dict[type, Callable[["World", Any], None]]
+"""What follows from what the loop meets: an operation that has ended or is killed, a node gone, the disk's reports."""
+
+
+@dataclass(frozen=True, slots=True)
+class Interpreter:
+    """What a world does for its operations (`failsim.driver.interpreter` has the tables)."""
+
+    performers: Performers
+    landings: Landings
+    notices: Notices
+
+
+LOG_ENTRIES = 1000
+"""A node's event log keeps so many entries, the newest (assumed: a log of the usual size, overwritten as needed)."""
+
+
+class World:
+    """Everything that a run consists of, at one instant. `begin` is the history's first event.
+
+    `files`: what commands and scripts have written, by where it lies. `done`: when each step completed.
+    `scripts`: those that have begun, by step.
+    `by_hand`: processes started behind the cluster's back. `saves`: the one in flight of each operation, by its number.
+    `repeats`: on which node a checkpoint has to be saved again, though its key holds what it held.
+    `claims`: checkpoint numbers that are taken and not listed yet. `held`: what has come due on frozen nodes; `late`:
+    what such an owner of the disk had sent on its way. `polled`: False where no poll would find anything.
+    """
+
+    def __init__(
+        self,
+        plan: ClusterPlan,
+        begin: events.Begin,
+        steps: tuple[Step, ...],
+        choices: Choices,
+        ground: Ground,
+        interpreter: Interpreter,
+        *,
+        naive: bool = False,
+        ledger: Callable[[events.Begin], Ledger] = Ledger,
+    ) -> None:
+        self.steps = steps
+        self.cluster = state.at_start(plan)
+        self.choices = choices
+        self._stand_on(ground)
+        self.beats = Beats(ground.clock, naive=naive)
+        self._interpreter = interpreter
+        self.recorder = Recorder(begin, ledger)
+        self.database = Databases(plan, begin.database)
+        self.disk.take_over(plan.nodes[0])
+        self.running: dict[int, Running] = {}
+        self.by_operation: dict[Operation, int] = {}
+        self._by_subject: dict[str, tuple[int, ...]] = {}
+        self.claims: dict[tuple[str, int], KeyPath] = {}
+        self.saves: dict[int, Save] = {}
+        self.files: dict[Place, Content] = {}
+        self.done: dict[int, int] = {}
+        self.scripts: dict[int, Playing] = {}
+        self.replies: dict[int, Win32 | None] = {}
+        self.by_hand: frozenset[tuple[str, str]] = frozenset()
+        self.repeats: frozenset[tuple[str, Checkpoint]] = frozenset()
+        self.held: list[tuple[Running, Flight | None, Any]] = []
+        self.event_log: dict[str, tuple[events.EventLog, ...]] = dict.fromkeys(plan.nodes, ())
+        self.late: dict[str, tuple[Tenure, list[tuple[Checkpoint, KeyTree]]]] = {}
+        self.polled = True
+        self._started = 0
+        self._copyable = True
+        self._everything: tuple[ClusterPlan, dict[str | None, frozenset[str]]] = plan, {}
+
+    def copy(self) -> World:
+        """An independent world at the same instant: its future is the same."""
+        assert self._copyable, "the results of its operations were not recorded"
+        other = World.__new__(World)
+        other.cluster = self.cluster
+        other.choices, other.recorder = self.choices.copy(), self.recorder.copy()
+        other.database = self.database.copy()
+        other.running = {number: running.copy() for number, running in self.running.items()}
+        other._stand_on(self.ground.copy(other.running))
+        other.by_operation, other._by_subject = self.by_operation.copy(), self._by_subject.copy()
+        other.beats, other._interpreter = self.beats.copy(other.clock), self._interpreter
+        other.claims = dict(self.claims)
+        other.saves, other.files, other.done = dict(self.saves), self.files, dict(self.done)
+        other.scripts = {index: playing.copy() for index, playing in self.scripts.items()}
+        other.replies, other.by_hand, other.steps = dict(self.replies), self.by_hand, self.steps
+        other.repeats, other.polled = self.repeats, self.polled
+        other.late = {node: (tenure, list(late)) for node, (tenure, late) in self.late.items()}
+        other.held, other.event_log = [], dict(self.event_log)
+        for running, flight, answer in self.held:
+            if running.number in other.running:
+                again = other.running[running.number]
+                other.held.append((again, None if flight is None else flight.copy(again), answer))
+        other._started, other._everything, other._copyable = self._started, self._everything, True
+        return other
+
+    def go_on_alone(self) -> None:
+        """No copy will be made from here on: what its operations were answered need not be kept."""
+        self._copyable = False
+        for running in self.running.values():
+            running.forget()
+
+    @property
+    def plan(self) -> ClusterPlan:
+        """The cluster's setup as it is now."""
+        return self.cluster.plan
+
+    def _stand_on(self, ground: Ground) -> None:
+        self.ground = ground
+        self.clock: Clock = ground.clock
+        self.disk: Disk = ground.disk
+        self.machines: dict[str, Machine] = ground.machines
+
+    @property
+    def now(self) -> int:
+        return self.clock.now
+
+    # --- running operations -------------------------------------------------------------------------------
+
+    def start(self, operation: Operation, because: tuple[int, ...]) -> None:
+        """Start an operation, unless an equal one is running, and take it as far as it goes without waiting.
+
+        One whose node is gone, known or found just now, is carried by nobody.
+        """
+        if operation in self.by_operation:
+            return
+        try:
+            generator = self.ground.carry(operation)
+        except UnreachableError as gone:
+            if self.is_news(gone):
+                self._notice(gone)
+            self._nobody_answers(operation)
+            return
+        self._started += 1
+        running = Running(self._started, operation, because, generator)
+        self.running[running.number] = running
+        self.by_operation[operation] = running.number
+        subject = operation.subject
+        self._by_subject[subject] = (*self._by_subject.get(subject, ()), running.number)
+        self.proceed(running, None)
+
+    def _is_held(self, running: Running, flight: Flight | None, answer: Any) -> bool:
+        """Whether the operation's node is frozen: what has come due goes on when it thaws."""
+        host = running.operation.host
+        if host is None or not self.cluster.nodes[host].frozen:
+            return False
+        self.held.append((running, flight, answer))
+        return True
+
+    def step(self, until: int) -> bool:
+        """Settle the next thing that comes due; False where nothing does until then."""
+        if not self.clock.advance(until):
+            return False
+        flight = self._next() if len(self.clock.ready) > 1 else self.clock.ready[0]
+        self.clock.ready.remove(flight)
+        if not self._is_held(flight.running, flight, None):
+            self.land(flight)
+        self.clock.drain()
+        return True
+
+    def land(self, flight: Flight) -> None:
+        """An effect that took time has come due: its operation goes on."""
+        running = flight.running
+        lander = self._interpreter.landings.get(type(flight.effect))
+        answer = flight.answer if lander is None else self._surviving(running, lander, flight)
+        if answer is not IN_FLIGHT and running.number in self.running:
+            self.proceed(running, answer)
+
+    def _next(self) -> Flight:
+        """The next of what is due: in the order in which it was scheduled, unless a choice says otherwise."""
+        ready = sorted(self.clock.ready, key=in_order)
+        tied, subject = ties.tied(self, [flight.running.operation for flight in ready])
+        if len(tied) == 1:
+            return ready[0]
+        return ready[tied[self.choices.first(subject, [ready[each] for each in tied], self)]]
+
+    def touches(self, operation: Operation) -> frozenset[str]:
+        """What an operation may read or change when it goes on; operations that share nothing have no order."""
+        return operation.touches(self) if hasattr(operation, "touches") else self.everything_at(operation.host)
+
+    def everything_at(self, node: str | None) -> frozenset[str]:
+        """The cluster, all resources, and the registry of a node."""
+        if self._everything[0] is not self.plan:
+            self._everything = self.plan, {}
+        known = self._everything[1]
+        if node not in known:
+            names = {"cluster", *(f"resource {name}" for name in self.plan.resources)}
+            known[node] = frozenset(names if node is None else {*names, f"registry {node}"})
+        return known[node]
+
+    def everything(self) -> frozenset[str]:
+        """The cluster, all resources, and the registries of all nodes."""
+        return frozenset().union(*(self.everything_at(node) for node in self.plan.nodes))
+
+    def proceed(self, running: Running, answer: Any) -> None:
+        """Send an operation its answer, and perform what it asks for until something takes time."""
+        if self._is_held(running, None, answer):
+            return
+        send, performers = running.generator.send, self._interpreter.performers
+        while True:
+            if self._copyable:
+                running.answers.append(answer)
+            try:
+                effect = send(answer)
+            except StopIteration:
+                self.end(running)
+                return
+            except UnreachableError as gone:
+                self._notice(gone)
+                return
+            if effect is effects.LOOK and not self.disk.reports:  # what is asked most
+                answer = self.cluster
+                continue
+            answer = self._surviving(running, performers[type(effect)], effect)
+            if answer is IN_FLIGHT or running.number not in self.running:
+                return
+
+    def _surviving(self, running: Running, act: Callable[[World, Running, Any], Any], effect: Any) -> Any:
+        """Do it; a node found gone by it has crashed, and it is tried on what is left, if its operation is."""
+        while True:
+            try:
+                answer = act(self, running, effect)
+                break
+            except UnreachableError as gone:
+                self._notice(gone)
+                if running.number not in self.running:
+                    return IN_FLIGHT
+        if self.disk.reports:
+            self._notice(DiskReported(running.because))
+        return answer
+
+    def end(self, running: Running) -> None:
+        """The operation is over."""
+        self._forget(running)
+        self._notice(Ended(running.operation))
+
+    def about(self, subject: str) -> tuple[Running, ...]:
+        """The operations on this subject, in the order in which they were started."""
+        return tuple(map(self.running.__getitem__, self._by_subject.get(subject, ())))
+
+    def _forget(self, running: Running) -> None:
+        del self.running[running.number]
+        del self.by_operation[running.operation]
+        subject = running.operation.subject
+        all_of = self._by_subject.pop(subject)
+        if len(all_of) > 1:
+            self._by_subject[subject] = tuple(filter(running.number.__ne__, all_of))
+
+    def kill(self, doomed: Callable[[Operation], bool], subject: str | None = None) -> None:
+        """Stop sending to these operations, of all or of those on one subject: for them, that is the crash."""
+        for running in tuple(self.running.values()) if subject is None else self.about(subject):
+            if doomed(running.operation):
+                self.clock.cancel(running.number)
+                self._forget(running)
+                running.close()
+                self._nobody_answers(running.operation)
+                self._notice(Killed(running.number))
+
+    def is_news(self, gone: UnreachableError) -> bool:
+        """Whether nobody has found out yet that the node, or its service, is gone."""
+        known = self.cluster.nodes[gone.node]
+        return known.state is not NodeState.DOWN if gone.service else known.system
+
+    def _notice(self, met: Any) -> None:
+        self._interpreter.notices[type(met)](self, met)
+
+    def _nobody_answers(self, operation: Operation) -> None:
+        """Whoever waits for the operation, since a command started it, is told that its node is gone."""
+        command = getattr(operation, "command", None)
+        if command is not None:
+            self.reply(command, Win32.HOST_NODE_NOT_AVAILABLE)
+
+    def reply(self, command: int, error: Win32 | None) -> None:
+        """An operation that a command started has ended; whoever waits for it goes on."""
+        self.replies[command] = error
+        waiting = (self.clock.flights.under(kind) for kind in (AwaitReply, AwaitUpdate, AwaitListing))
+        for flight in (each for flights in waiting for each in flights):
+            if flight.effect.command == command:
+                self.clock.wake(flight, error)
+
+    # --- recording ----------------------------------------------------------------------------------------
+
+    def emit(self, kind: type[events.AnyEvent], node: str | None, because: tuple[int, ...] = (), **fields: Any) -> int:
+        """Record an event at this instant; its id."""
+        return self.recorder.emit(kind, self.clock.now, node, because, fields)
+
+    def report(self, running: Running, kind: type[events.AnyEvent], node: str | None, **fields: Any) -> int:
+        """Record an event that an operation causes: the cause of its next one."""
+        event = self.recorder.emit(kind, self.clock.now, node, running.because, fields)
+        running.because = (event,)
+        return event
+
+    def log_event(self, node: str, because: tuple[int, ...], source: str, number: int, text: str) -> int:
+        """An entry in the node's event log, stamped by its own clock; the id of the event.
+
+        The cluster service's own entries bear the name that its generation gives itself there.
+        """
+        if source == SOURCE:
+            source = GENERATIONS[self.plan.profile].log_source
+        stamp = self.plan.clock(node).shows(self.now)
+        fields: dict[str, Any] = {"source": source, "event_id": number, "text": text, "stamp": stamp}
+        recorded = self.emit(events.EventLog, node, because, **fields)
+        entry = events.EventLog(id=recorded, at=self.now, node=node, because=because, **fields)
+        self.event_log[node] = (*self.event_log[node], entry)[-LOG_ENTRIES:]
+        return recorded
+
+    def changed(self, cluster: Cluster, because: tuple[int, ...] = ()) -> None:
+        """The cluster's state is this now; whoever waited for it goes on. `because`: why, for a beat that finds it."""
+        if cluster.view is not self.cluster.view and cluster.votes.lots != self.cluster.votes.lots:
+            cluster = self.with_lots_drawn(cluster)
+        before, self.cluster = self.cluster, cluster
+        flights = self.clock.flights
+        for flight in flights.under_any(_changed(before, cluster)):
+            assert flight.condition is not None
+            if flight.series is None:
+                if flight.condition.holds(cluster):
+                    self.clock.wake(flight, None)
+                continue
+            if flight.counting:
+                self._pass(flight, before, self.beats.passed(flight, before, cluster))
+            if flight is flights.of(flight.running.number):
+                self.beats.find(flight, cluster, because)
+
+    def with_lots_drawn(self, cluster: Cluster) -> Cluster:
+        """The cluster as chance has it where one of several nodes has no vote."""
+        lots = cluster.votes.lots
+        drawn = self.choices.without_vote(lots, cluster, self) if lots else 0
+        return state.without_vote(cluster, lots[drawn]) if drawn else cluster
+
+    def _pass(self, flight: Flight, cluster: Cluster, beats: int) -> None:
+        """So many beats have passed at which the cluster was this, before what they count changes."""
+        if beats:
+            self.clock.cancel(flight.running.number)
+            self.proceed(flight.running, effects.Passed(cluster, beats, due=False))
+
+    # --- times --------------------------------------------------------------------------------------------
+
+    def draw(self, subject: str, span: Span) -> int:
+        """A length of time: itself, or a choice within its window."""
+        return self.choices.between(subject, span.low, span.high) if isinstance(span, Window) else span
+
+    def counted(self, node: str | None, length: int) -> int:
+        """How long it truly takes until the node's clock has counted so long."""
+        return self.plan.clock(node).takes(length)
+
+    def begin_beats(self, timer: str, subject: str, node: str | None, stated: int | None = None) -> None:
+        """From now on the node has beats of this timer, at an interval of so many microseconds or as the plan says."""
+        interval = self.draw(f"{timer}/{subject}", self.plan.timing[timer]) if stated is None else stated
+        for flight in self.clock.flights.under((timer, subject)):
+            self._pass(flight, self.cluster, self.beats.passed_by_now(flight))
+        self.beats.begin((timer, subject), self.counted(node, interval))
+
+    def fly(self, running: Running, effect: Any, length: int) -> object:
+        """Let an effect take so long."""
+        flight = Flight(running, effect)
+        flight.length = length
+        self.clock.launch(flight)
+        return IN_FLIGHT
+
+    def park(self, running: Running, effect: Any, condition: conditions.Condition | None = None) -> object:
+        """Let an effect wait until it is woken."""
+        flight = Flight(running, effect)
+        flight.parked, flight.condition = True, condition
+        self.clock.launch(flight)
+        return IN_FLIGHT
+
+
+def _changed(before: Cluster, after: Cluster) -> list[object]:
+    """The parts of a cluster's state that may not be the same any more, by the names that conditions give them."""
+    parts = [ANY_CHANGE]
+    same = before.nodes is after.nodes and before.plan is after.plan
+    if not same or replace(before, groups=after.groups, resources=after.resources) != after:
+        parts.append(conditions.MEMBERSHIP)
+    if before.plan is not after.plan:
+        parts += before.resources | after.resources
+    elif before.resources is not after.resources:
+        assert len(before.resources) == len(after.resources), "of one plan there are always the same, in the same order"
+        parts += compress(after.resources, map(is_not, before.resources.values(), after.resources.values()))
+    return parts
+
+
+def _spawn(world: World, running: Running, effect: effects.Spawn) -> None:
+    world.start(effect.operation, running.because)
+
+
+def _hand_over(world: World, running: Running, effect: effects.HandOver) -> None:
+    world.end(running)
+    running.close()
+    world.start(effect.operation, running.because)
+
+
+def _reply(world: World, _: Running, effect: Reply) -> None:
+    world.reply(effect.command, effect.error)
+
+
+def _await_reply(world: World, running: Running, effect: AwaitReply) -> object:
+    if effect.command in world.replies:
+        return world.replies[effect.command]
+    return world.park(running, effect)
+
+
+PERFORMERS: Performers = {
+    effects.Spawn: _spawn,
+    effects.HandOver: _hand_over,
+    Reply: _reply,
+    AwaitReply: _await_reply,
+}

@@ -1,0 +1,1 @@
+"""Execution of a scenario's steps, scripts and commands."""

@@ -1,0 +1,499 @@
+"""Commands to the cluster: what cluster.exe, the cmdlets and `net` ask for, and what it answers and starts.
+
+Sources: facts 14-22 (checkpoint control codes), 118-126; where an error's number is not documented it is marked as
+         assumed there.
+"""
+
+from __future__ import annotations
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from failsim.checkpoint.effects import Op
+from failsim.checkpoint.engine import add_checkpoint, remove_checkpoint
+from failsim.cluster import database, quarantine, reconfiguration, state
+from failsim.cluster.conditions import AllHosted, Condition, Hosted, NodeIs, Settled, Started
+from failsim.cluster.effects import Operation, look
+from failsim.cluster.group import FailBack, MoveGroup
+from failsim.cluster.node import LeaveCluster
+from failsim.cluster.plan import ResourceType
+from failsim.cluster.resource import BringOnline, HandleFailure, TakeOffline
+from failsim.cluster.state import PENDING, Cluster, NodeState, State
+from failsim.commands.requests import (
+    FOREVER,
+    AddCheckpoints,
+    Command,
+    Failback,
+    GroupVerb,
+    NodeVerb,
+    OnCluster,
+    OnGroup,
+    OnNode,
+    OnResource,
+    OnService,
+    ReadEventLog,
+    ReadProperty,
+    Reconfigure,
+    RemoveCheckpoints,
+    ResourceVerb,
+    ServiceVerb,
+    Shell,
+)
+from failsim.driver.core.databases import Purpose
+from failsim.driver.core.outcomes import Edit
+from failsim.driver.core.world import Reply, World
+from failsim.driver.execution import listings
+from failsim.driver.execution.results import (
+    CLUSTER_SERVICE,
+    Asked,
+    complaint,
+    net_word,
+    no_cluster,
+    record_command,
+    status_of,
+)
+from failsim.driver.handlers import processes, updates
+from failsim.driver.handlers.cluster import pick_owner
+from failsim.driver.handlers.cluster_changes import intended
+from failsim.driver.handlers.faults import start_service
+from failsim.driver.handlers.membership import may_go_on_without
+from failsim.history import events
+from failsim.registry import KeyPath, Win32, physical
+
+
+class ChangeList(Operation, frozen=True):
+    """Add or remove one checkpoint of a resource, on the node that owns its group."""
+
+    resource: str
+    key: KeyPath
+    command: int
+    adds: bool
+    online_here: bool
+
+    @property
+    def subject(self) -> str:
+        return self.resource
+
+    def run(self) -> Op[None]:
+        if self.adds:
+            cluster = yield from look()
+            plan, here = cluster.plan, self.online_here
+            error = yield from add_checkpoint(self.resource, self.key, plan.policy, plan.obligations, online_here=here)
+        else:
+            error = yield from remove_checkpoint(self.resource, self.key)
+        yield Reply(self.command, error)
+
+
+class Answer(Struct):
+    """What the cluster says to a request: an error, or what it waits for and what there is to read.
+
+    `node`: the one that it pauses or resumes, and the state that it has from then on.
+    """
+
+    error: Win32 | None = None
+    output: str = ""
+    condition: Condition | None = None
+    wait: int | None = None
+    node: tuple[str, NodeState] | None = None
+    start: tuple[Operation, ...] = ()
+    lists: tuple[tuple[KeyPath, bool], ...] = ()
+    edits: tuple[Edit, ...] = ()
+    host: str | None = None
+    resource: str | None = None
+    wanted: State | None = None
+
+
+def ask(world: World, index: int, command: Command, node: str) -> Asked:
+    """Answer a request to the cluster, and start what it asks for."""
+    request = command.request
+    answer = answer_to(world, node, command)
+    number = record_command(
+        world,
+        index,
+        command,
+        node,
+        status=0 if answer.error is None else status_of(command.shell, answer.error),
+        error=answer.error,
+        output=_said(command, answer) if answer.error is None else complaint(command.shell, answer.error),
+        edits=answer.edits,
+    )
+    if answer.error is not None:
+        return Asked(number, node)
+    if isinstance(request, Reconfigure):
+        update = updates.send(world, node, Purpose(number, answer.edits, request.change), (number,))
+        return Asked(number, node, update=update, shell=command.shell)
+    if answer.node is not None:
+        paused, to = answer.node
+        world.emit(events.NodeState, paused, (number,), state=to)
+        world.changed(state.with_node(world.cluster, paused, state=to, paused=to is NodeState.PAUSED))
+    for operation in answer.start:
+        world.start(operation, (number,))
+    replies = []
+    for place, (key, online_here) in enumerate(answer.lists):
+        resource = answer.resource
+        assert resource is not None
+        reply = -(number * 1000 + place)
+        adds = isinstance(request, AddCheckpoints)
+        world.start(ChangeList(answer.host, resource, key, reply, adds, online_here), (number,))
+        replies.append(reply)
+    return Asked(
+        number,
+        node,
+        wait=answer.wait,
+        until=world.now + (answer.wait or 0),
+        condition=answer.condition,
+        replies=tuple(replies),
+        resource=answer.resource,
+        wanted=answer.wanted,
+        shell=command.shell,
+        request=request,
+    )
+
+
+def _said(command: Command, answer: Answer) -> str:
+    return answer.output or listings.begun(command.shell, command.request)
+
+
+def answer_to(world: World, node: str, command: Command) -> Answer:
+    request, shell = command.request, command.shell
+    if isinstance(request, OnService):
+        return _service(world, node, request, shell)
+    if isinstance(request, OnNode) and (request.verb in (NodeVerb.START, NodeVerb.STOP) or shell is Shell.SC):
+        return _cluster_service(world, node, request, shell)
+    if isinstance(request, ReadEventLog):
+        return _event_log(world, node, request)
+    error = no_cluster(world, node)
+    if error is not None:
+        edits = intended(world, request.change, node) if isinstance(request, Reconfigure) else ()
+        return Answer(error, edits=edits)
+    match request:
+        case OnResource() | AddCheckpoints() | RemoveCheckpoints() if request.resource not in (
+            None,
+            *world.cluster.resources,
+        ):
+            return Answer(Win32.RESOURCE_NOT_FOUND)
+        case OnGroup() if request.group not in (None, *world.cluster.groups):
+            return Answer(Win32.GROUP_NOT_FOUND)
+        case OnNode() if request.node is not None and world.cluster.nodes[request.node].evicted:
+            return Answer(Win32.CLUSTER_NODE_NOT_FOUND)
+        case OnResource():
+            return _resource(world, request, shell)
+        case AddCheckpoints() | RemoveCheckpoints():
+            return _list(world, request)
+        case OnGroup():
+            return _group(world, request, shell)
+        case OnNode():
+            return _node(world, node, request, shell)
+        case OnCluster():
+            return Answer(output=listings.of_cluster(world.plan, request))
+        case ReadProperty(node=None, name=name):
+            return Answer(output=listings.cluster_property(world.cluster, name))
+        case ReadProperty(node=str(of), name=name):
+            return Answer(output=listings.node_property(world.cluster, of, name))
+        case Reconfigure(change=change):
+            return Answer(change.refusal(world.cluster), edits=intended(world, change, node))
+    raise AssertionError(f"no handler for {request!r}")
+
+
+LISTING = (
+    ResourceVerb.STATUS,
+    ResourceVerb.CHECKPOINTS,
+    ResourceVerb.CRYPTO,
+    ResourceVerb.PRIVATE,
+    ResourceVerb.COMMON,
+    ResourceVerb.OWNERS,
+    ResourceVerb.DEPENDENCIES,
+)
+
+
+def _resource(world: World, request: OnResource, shell: Shell) -> Answer:
+    cluster, name = world.cluster, request.resource
+    if request.verb in LISTING:
+        return Answer(output=listings.of_resource(cluster, shell, request, world.database.root))
+    assert name is not None
+    seen, owner = cluster.resources[name], cluster.owner(name)
+    if not cluster.answers(owner):
+        return Answer(Win32.HOST_NODE_NOT_AVAILABLE)
+    if cluster.groups[world.plan.resources[name].group].moving:
+        return Answer(Win32.CLUSTER_GROUP_MOVING)
+    match request.verb:
+        case ResourceVerb.ONLINE:
+            if seen.state is State.OFFLINE_PENDING:
+                return Answer(Win32.INVALID_STATE)
+            if cluster.is_paused(owner) and seen.state is not State.ONLINE:
+                return Answer(Win32.SHARING_PAUSED)  # as its group's (CMRP 3.1.4.1.70; the number is assumed)
+            if not all(cluster.may_host(owner, each) for each in (name, *cluster.all_dependencies(name))):
+                return Answer(Win32.NODE_CANT_HOST_RESOURCE)
+            _want(world, (name, *cluster.all_dependencies(name)), wanted=True)
+            return _until_settled(request, name, State.ONLINE, (BringOnline(owner, name),))
+        case ResourceVerb.OFFLINE:
+            if seen.state is State.ONLINE_PENDING:
+                return Answer(Win32.INVALID_STATE)
+            _want(world, (name,), wanted=False)  # of its dependents nothing says so (fact 156)
+            if seen.state is State.FAILED:
+                return Answer(Win32.RESOURCE_FAILED)  # nobody brings it online again (CMRP 3.1.4.1.19)
+            return _until_settled(request, name, State.OFFLINE, (TakeOffline(owner, name),))
+        case ResourceVerb.FAIL:
+            if seen.state is not State.ONLINE:
+                return Answer(Win32.RESMON_INVALID_STATE)  # CMRP 3.1.4.1.17
+            if seen.process:
+                processes.end_process(world, owner, name, (), "died")
+            return Answer(start=(HandleFailure(owner, name),))
+    raise AssertionError(f"no handler for {request!r}")
+
+
+def _until_settled(request: OnResource, name: str, wanted: State, start: tuple[Operation, ...]) -> Answer:
+    condition = Settled((name,)) if request.wait is not None else None
+    return Answer(condition=condition, wait=request.wait, start=start, resource=name, wanted=wanted)
+
+
+def _want(world: World, names: tuple[str, ...], *, wanted: bool) -> None:
+    cluster = world.cluster
+    for name in names:
+        cluster = state.with_resource(cluster, name, wanted=wanted)
+    world.changed(cluster)
+
+
+def _list(world: World, request: AddCheckpoints | RemoveCheckpoints) -> Answer:
+    name = request.resource
+    owner = world.cluster.owner(name)
+    adds = isinstance(request, AddCheckpoints)
+    if not world.cluster.answers(owner):
+        return Answer(Win32.HOST_NODE_NOT_AVAILABLE)
+    if adds and world.plan.resources[name].type is ResourceType.PHYSICAL_DISK:
+        # It would lie on what it is to be restored for (fact 22: a candidate; assumed for every disk).
+        return Answer(Win32.INVALID_OPERATION_ON_QUORUM)
+    listed = {each.key for each in database.listed(world.plan, world.database.root, name)}
+    keys = []
+    for text in request.text or tuple(str(key) for key in sorted(listed)):
+        if text.startswith("\\"):  # "no leading backslash or the call fails" (fact 15; the number is assumed)
+            return Answer(Win32.INVALID_PARAMETER)
+        key = KeyPath.parse(text.rstrip("\\"))
+        if database.ROOT.covers(key):  # to be changed through the cluster's own API (fact 23; assumed)
+            return Answer(Win32.INVALID_PARAMETER)
+        if adds and key in listed:
+            return Answer(Win32.ALREADY_EXISTS)
+        if not adds and key not in listed:
+            return Answer(Win32.FILE_NOT_FOUND)
+        if adds and world.machines[owner].registry.root.at(physical(key)) is None:
+            return Answer(Win32.FILE_NOT_FOUND)
+        keys.append(key)
+    online_here = world.cluster.resources[name].state in (State.ONLINE, State.ONLINE_PENDING)
+    lists = tuple((key, online_here) for key in keys)
+    return Answer(wait=FOREVER if adds else None, lists=lists, host=owner, resource=name)
+
+
+def _group(world: World, request: OnGroup, shell: Shell) -> Answer:
+    cluster, name = world.cluster, request.group
+    if request.verb in (GroupVerb.STATUS, GroupVerb.OWNERS, GroupVerb.COMMON):
+        return Answer(output=listings.of_group(cluster, shell, request))
+    assert name is not None
+    group, names = cluster.groups[name], world.plan.groups[name].resources
+    if not cluster.answers(group.owner):
+        return Answer(Win32.HOST_NODE_NOT_AVAILABLE)
+    if group.moving:
+        return Answer(Win32.CLUSTER_GROUP_MOVING)
+    if request.verb is GroupVerb.MOVE:
+        return _move(world, request, name)
+    if any(cluster.resources[each].state in PENDING for each in names):
+        return Answer(Win32.INVALID_STATE)
+    online = request.verb is GroupVerb.ONLINE
+    if online and request.node not in (None, group.owner):
+        return _online_elsewhere(world, request, name)
+    if online and cluster.is_paused(group.owner):
+        return Answer(Win32.SHARING_PAUSED)  # CMRP 3.1.4.1.50
+    _want(world, names, wanted=online)
+    start: tuple[Operation, ...] = tuple(
+        BringOnline(group.owner, each) if online else TakeOffline(group.owner, each) for each in names
+    )
+    return Answer(condition=Hosted(name), wait=request.wait, start=start)
+
+
+def _online_elsewhere(world: World, request: OnGroup, name: str) -> Answer:
+    """`/online:NODE`: the group goes there, and all of it comes online there."""
+    answer = _move(world, request, name)
+    if answer.error is None:
+        _want(world, world.plan.groups[name].resources, wanted=True)
+    return answer
+
+
+def _move(world: World, request: OnGroup, name: str) -> Answer:
+    cluster = world.cluster
+    owner = cluster.groups[name].owner
+    target = request.node
+    if target is None:
+        target = cluster.best_owner(name, besides=owner)
+        if target is None:
+            return Answer(Win32.HOST_NODE_NOT_AVAILABLE)
+        target = pick_owner(world, name, cluster.by_chance(name, target, besides=owner, moved=True))
+    if cluster.nodes[target].evicted:
+        return Answer(Win32.CLUSTER_NODE_NOT_FOUND)
+    seen = cluster.nodes[target].state
+    if seen is NodeState.PAUSED:
+        return Answer(Win32.CLUSTER_NODE_PAUSED)
+    if seen is not NodeState.UP:
+        return Answer(Win32.CLUSTER_NODE_DOWN)
+    if target == owner:
+        return Answer()
+    if not cluster.may_own(target, name):
+        # "SHOULD fail ... the destination node is not identified as a potential owner" (CMRP 3.1.4.1.53); the
+        # number is assumed.
+        return Answer(Win32.HOST_NODE_NOT_RESOURCE_OWNER)
+    return Answer(condition=Hosted(name), wait=request.wait, start=(MoveGroup(owner, name, target),))
+
+
+def _node(world: World, here: str, request: OnNode, shell: Shell) -> Answer:
+    name = request.node or here
+    seen = world.cluster.nodes[name].state
+    match request.verb:
+        case NodeVerb.STATUS | NodeVerb.COMMON | NodeVerb.INTERFACES:
+            nodes = reconfiguration.members_of(world.cluster) if request.node is None else (name,)
+            return Answer(output=listings.of_node(world.cluster, shell, request, nodes))
+        case NodeVerb.DRAIN if world.cluster.counts_votes and not world.plan.since("2012"):
+            return Answer(Win32.NOT_SUPPORTED)  # fact 162; the number is assumed
+        case NodeVerb.PAUSE | NodeVerb.DRAIN:
+            if seen is not NodeState.UP:
+                return Answer(Win32.CLUSTER_NODE_PAUSED if seen is NodeState.PAUSED else Win32.CLUSTER_NODE_DOWN)
+            answer = _drain(world, name, request) if request.verb is NodeVerb.DRAIN else Answer()
+            return replace(answer, node=(name, NodeState.PAUSED))
+        case NodeVerb.RESUME:
+            if not world.cluster.nodes[name].paused:
+                return Answer(Win32.CLUSTER_NODE_NOT_PAUSED)
+            if seen is not NodeState.PAUSED:
+                return Answer(Win32.CLUSTER_NODE_DOWN)
+            return Answer(node=(name, NodeState.UP), start=_returning(world, name, request.failback))
+    raise AssertionError(f"no handler for {request!r}")
+
+
+def _drain(world: World, name: str, request: OnNode) -> Answer:
+    """The groups of a node that is paused go to others (page of Suspend-ClusterNode, 2012 on).
+
+    Assumed: the node takes nothing new while they are, and a group that can go nowhere stays.
+    """
+    mine = [group for group, seen in world.cluster.groups.items() if seen.owner == name and not seen.moving]
+    moves = [_move(world, OnGroup(GroupVerb.MOVE, group, request.to), group) for group in mine]
+    start = tuple(operation for move in moves for operation in move.start)
+    world.changed(state.with_node(world.cluster, name, drained=tuple(mine)))
+    return Answer(condition=AllHosted(tuple(mine)), wait=request.wait, start=start)
+
+
+def _returning(world: World, name: str, failback: Failback) -> tuple[Operation, ...]:
+    """What brings the groups back that were drained from the node (fact 160); without -Failback none (assumed)."""
+    cluster, found = world.cluster, list[Operation]()
+    for group in cluster.nodes[name].drained if failback is not Failback.NO else ():
+        seen = cluster.groups.get(group)
+        if seen is None or seen.owner == name or seen.moving or not cluster.answers(seen.owner):
+            continue
+        if failback is Failback.POLICY:
+            found.append(FailBack(None, group, name))
+        elif cluster.may_own(name, group):
+            found.append(MoveGroup(seen.owner, group, name))
+    world.changed(state.with_node(cluster, name, drained=()))
+    return tuple(found)
+
+
+def _cluster_service(world: World, here: str, request: OnNode, shell: Shell) -> Answer:
+    """`net start|stop clussvc`, on the node itself or, by a cluster command, on another."""
+    name = request.node or here
+    seen = world.cluster.nodes[name]
+    if not world.cluster.nodes[here].system or not seen.system:
+        return Answer(Win32.RPC_S_SERVER_UNAVAILABLE)
+    if request.verb is NodeVerb.STATUS:
+        return Answer(output=listings.service(shell, "clussvc", runs=seen.state is not NodeState.DOWN))
+    if request.verb is NodeVerb.START:
+        started = Started(name, or_down=True)
+        if request.clears_quarantine:
+            if not world.plan.since(quarantine.SINCE):
+                return Answer(Win32.NOT_SUPPORTED)  # the parameter came with 2016; the number is assumed
+            world.changed(state.with_node(world.cluster, name, quarantine=0))
+            if seen.quarantine and seen.state is NodeState.JOINING:
+                return Answer(condition=started, wait=request.wait)
+        if seen.state is not NodeState.DOWN:
+            return Answer(Win32.SERVICE_ALREADY_RUNNING)
+        if seen.evicted:  # it has to be installed anew (MSDN clusnode-evict); the number is assumed
+            return Answer(Win32.SERVICE_DISABLED)
+        start_service(world, name, ())
+        output = f"The {CLUSTER_SERVICE} service is starting." if shell is Shell.NET else ""
+        return Answer(output=output, condition=started, wait=request.wait)
+    if seen.state is NodeState.DOWN:
+        return Answer(Win32.SERVICE_NOT_ACTIVE)
+    if shell is Shell.POWERSHELL and _costs_quorum(world.cluster, name):
+        return Answer(Win32.INVALID_STATE)
+    output = f"The {CLUSTER_SERVICE} service is stopping." if shell is Shell.NET else ""
+    condition = NodeIs(name, (NodeState.DOWN,))
+    return Answer(output=output, condition=condition, wait=request.wait, start=(LeaveCluster(name, name),))
+
+
+def _costs_quorum(cluster: Cluster, name: str) -> bool:
+    """Whether the others would have no quorum without the node: "not permitted" (fact 163; the number is assumed).
+
+    The last node is stopped all the same (assumed: nobody is left to be below quorum).
+    """
+    members = tuple(node for node in cluster.members() if node != name)
+    if not members or not cluster.counts_votes or name not in cluster.view.members:
+        return False
+    after = state.with_votes(cluster, members, agreeing=cluster.in_touch(cluster.view.members))
+    return not may_go_on_without(after, members)
+
+
+def _event_log(world: World, here: str, request: ReadEventLog) -> Answer:
+    """What the event logs say; each node keeps its own (assumed: replication of cluster events is not modelled)."""
+    nodes = request.nodes or (here,)
+    if not all(world.cluster.nodes[node].system for node in (here, *nodes)):
+        return Answer(Win32.RPC_S_SERVER_UNAVAILABLE)
+    found = [each for node in nodes for each in world.event_log[node][::-1][: request.newest]]
+    if request.by_time:
+        found.sort(key=lambda entry: entry.stamp)
+    return Answer(output=listings.event_log(found, world.plan.starts_at))
+
+
+def _service(world: World, node: str, request: OnService, shell: Shell) -> Answer:
+    """The service itself, behind the cluster's back (KB 188674; facts 53, 140).
+
+    The cmdlets say nothing, and are content where the service is already as they want it; `net` is not.
+    """
+    node = request.node or node
+    if not world.cluster.nodes[node].system:
+        return Answer(Win32.RPC_S_SERVER_UNAVAILABLE)
+    if request.verb is ServiceVerb.STATUS:
+        runs = _hosted(world, node, request.resource) or (node, request.resource) in world.by_hand
+        return Answer(output=listings.service(shell, world.plan.service_name(request.resource), runs=runs))
+    answer = Answer()
+    if request.verb is not ServiceVerb.START:
+        answer = _stop_by_hand(world, node, request.resource)
+    quiet = (Win32.SERVICE_ALREADY_RUNNING, Win32.SERVICE_NOT_ACTIVE) if shell is Shell.POWERSHELL else ()
+    if request.verb is not ServiceVerb.STOP and answer.error in (None, *quiet):
+        answer = _start_by_hand(world, node, request.resource)
+    if shell is not Shell.POWERSHELL:
+        return answer
+    return Answer(None if answer.error in quiet else answer.error)
+
+
+def _start_by_hand(world: World, node: str, name: str) -> Answer:
+    if _hosted(world, node, name) or (node, name) in world.by_hand:
+        return Answer(Win32.SERVICE_ALREADY_RUNNING)
+    world.by_hand |= {(node, name)}
+    started = world.emit(events.ProcessStarted, node, resource=name)
+    if processes.refuse_disabled(world, node, name, (started,)) is not None:
+        return Answer(Win32.SERVICE_DISABLED)
+    if processes.read_keys(world, node, name, (started,)) is not None:
+        return Answer(Win32.PROCESS_ABORTED)
+    service = world.plan.service_name(name)
+    return Answer(output=f"The {service} service is starting.\n{net_word(service, True)}")
+
+
+def _stop_by_hand(world: World, node: str, name: str) -> Answer:
+    hosted = _hosted(world, node, name)
+    if not hosted and (node, name) not in world.by_hand:
+        return Answer(Win32.SERVICE_NOT_ACTIVE)
+    if hosted and world.cluster.resources[name].hung:
+        return Answer(Win32.SERVICE_REQUEST_TIMEOUT)
+    processes.end_process(world, node, name, (), "stopped")
+    service = world.plan.service_name(name)
+    return Answer(output=f"The {service} service is stopping.\n{net_word(service, False)}")
+
+
+def _hosted(world: World, node: str, name: str) -> bool:
+    """Whether the cluster runs the resource's process on the node."""
+    seen = world.cluster.resources.get(name)
+    return seen is not None and seen.process and world.cluster.owner(name) == node

@@ -1,0 +1,178 @@
+"""What a script reads of a cluster and its registries: the objects that cmdlets hand on, with their properties.
+
+Sources:  the pages of the cmdlets (fact 123); the names of states are those of the enumerations (facts 58-60).
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from failsim.cluster import database, reconfiguration
+from failsim.cluster.state import Cluster
+from failsim.commands.cmdlets import CLUSTER_PROPERTIES
+from failsim.commands.requests import (
+    ClusterVerb,
+    Command,
+    GroupVerb,
+    Listing,
+    NodeVerb,
+    OnCluster,
+    OnGroup,
+    OnNode,
+    OnResource,
+    QueryKey,
+    RegistryRequest,
+    ResourceVerb,
+)
+from failsim.driver.core.world import World
+from failsim.driver.execution import listings
+from failsim.driver.execution.cluster_commands import answer_to
+from failsim.driver.execution.name_resolution import with_nodes
+from failsim.driver.execution.registry_commands import outcome_of
+from failsim.driver.execution.results import complaint, status_of
+from failsim.driver.handlers.node_registries import registry_of
+from failsim.registry import KeyPath, KeyTree, Win32
+from failsim.scenario.model import Do
+from failsim.shells.protocol import Answer, Thing
+
+
+def look(world: World, node: str, command: Command) -> Answer:
+    """What a command that only reads says and hands on, typed on this node."""
+    command, astray = with_nodes(world, node, command)
+    if astray:
+        return Answer(1, Win32.BAD_NETPATH.title, f"ERROR: {Win32.BAD_NETPATH.text}")
+    if isinstance(command.request, RegistryRequest):
+        found = outcome_of(world, node, Do((command,), node), command)
+        things = _keys(world, node, command.request) if found.error is None else ()
+        return Answer(found.status, None if found.error is None else found.error.title, found.output, things)
+    answer = answer_to(world, node, command)
+    if answer.error is not None:
+        error = answer.error
+        return Answer(status_of(command.shell, error), error.title, complaint(command.shell, error))
+    return Answer(output=answer.output, things=_of_cluster(world, command.request))
+
+
+# --- the registry -------------------------------------------------------------------------------------------
+
+
+def _keys(world: World, node: str, request: RegistryRequest) -> tuple[Thing, ...]:
+    if not isinstance(request, QueryKey):
+        return ()
+    return keys_of(request, registry_of(world, request.target.node or node, request.target.key).root)
+
+
+def keys_of(request: RegistryRequest, root: KeyTree) -> tuple[Thing, ...]:
+    """The keys that a query finds in a registry that stands as `root` does."""
+    if not isinstance(request, QueryKey):
+        return ()
+    key = request.target.key
+    tree = root.at(key)
+    if tree is None:
+        return ()
+    if request.listing is not Listing.CHILDREN:
+        return (_key(key, tree),)
+    return tuple(
+        _key(KeyPath((*key.names, *names)), below)
+        for names, below in tree.walk()
+        if names and (request.recurse or len(names) == 1)
+    )
+
+
+def _key(key: KeyPath, tree: KeyTree) -> Thing:
+    """A key: its path, its values by name, and the names of the keys below."""
+    values = {
+        "Path": str(key),
+        "Values": dict(tree.values.items()),
+        "Keys": tuple(name for name, _ in tree.keys.items()),
+    }
+    return Thing("RegistryKey", values)
+
+
+# --- the cluster --------------------------------------------------------------------------------------------
+
+
+def _of_cluster(world: World, request: Any) -> tuple[Thing, ...]:
+    cluster = world.cluster
+    match request:
+        case OnResource(verb=ResourceVerb.STATUS, resource=name):
+            return tuple(resource(cluster, each) for each in (cluster.resources if name is None else (name,)))
+        case OnResource(verb=ResourceVerb.CHECKPOINTS, resource=name):
+            return tuple(_checkpoints(world, tuple(cluster.resources) if name is None else (name,), request.name))
+        case OnResource(verb=ResourceVerb.PRIVATE | ResourceVerb.COMMON as verb, resource=str(name)):
+            common = verb is ResourceVerb.COMMON
+            found = listings.stored(cluster.plan, world.database.root, name, common=common)
+            return tuple(
+                Thing("ClusterParameter", {"ClusterObject": resource(cluster, name), "Name": each, "Value": value})
+                for each, value in found.items()
+                if request.name is None or request.name.lower() == each.lower()
+            )
+        case OnResource(verb=ResourceVerb.OWNERS, resource=str(name)):
+            nodes = tuple(node(cluster, each) for each in reconfiguration.possible_owners(cluster, name))
+            return (Thing("ClusterOwnerNodeList", {"ClusterObject": resource(cluster, name), "OwnerNodes": nodes}),)
+        case OnResource(verb=ResourceVerb.DEPENDENCIES, resource=str(name)):
+            needed = " and ".join(f"([{need}])" for need in cluster.plan.resources[name].depends_on)
+            properties = {"Resource": resource(cluster, name), "DependencyExpression": needed}
+            return (Thing("ClusterResourceDependency", properties),)
+        case OnGroup(verb=GroupVerb.STATUS, group=name):
+            return tuple(group(cluster, each) for each in (cluster.groups if name is None else (name,)))
+        case OnGroup(verb=GroupVerb.OWNERS, group=str(name)):
+            nodes = tuple(node(cluster, each) for each in cluster.plan.groups[name].preferred_owners)
+            return (Thing("ClusterOwnerNodeList", {"ClusterObject": group(cluster, name), "OwnerNodes": nodes}),)
+        case OnNode(verb=NodeVerb.STATUS, node=name):
+            return tuple(
+                node(cluster, each) for each in (reconfiguration.members_of(cluster) if name is None else (name,))
+            )
+        case OnCluster(verb=ClusterVerb.QUORUM):
+            quorum = cluster.plan.quorum
+            witness = Thing("ClusterResource", {"Name": quorum.witness}) if quorum.witness else None
+            return (Thing("ClusterQuorum", {"QuorumResource": witness, "QuorumType": str(quorum.model)}),)
+        case OnCluster():
+            numbers = {name: int(listings.cluster_property(cluster, name)) for name in CLUSTER_PROPERTIES[1:]}
+            return (Thing("Cluster", {"Name": cluster.plan.name or listings.NAME, **numbers}),)
+    return ()
+
+
+def resource(cluster: Cluster, name: str) -> Thing:
+    """A resource as `Get-ClusterResource` hands it on."""
+    planned, owner = cluster.plan.resources[name], cluster.owner(name)
+    properties = {
+        "Name": name,
+        "State": str(cluster.resources[name].state),
+        "OwnerGroup": Thing("ClusterGroup", {"Name": planned.group}),
+        "ResourceType": Thing("ClusterResourceType", {"Name": str(planned.type)}),
+        "OwnerNode": Thing("ClusterNode", {"Name": owner}),
+        "Id": planned.guid,
+    }
+    return Thing("ClusterResource", properties)
+
+
+def group(cluster: Cluster, name: str) -> Thing:
+    """A group as `Get-ClusterGroup` hands it on."""
+    # The enumeration has PartialOnline where the tools print two words.
+    state = listings.group_word(cluster, name).replace("Partially Online", "PartialOnline")
+    owner = Thing("ClusterNode", {"Name": cluster.groups[name].owner})
+    return Thing("ClusterGroup", {"Name": name, "OwnerNode": owner, "State": state})
+
+
+def node(cluster: Cluster, name: str) -> Thing:
+    """A node as `Get-ClusterNode` hands it on."""
+    weight = int(name not in cluster.plan.quorum.without_vote)
+    properties = {
+        "Name": name,
+        "NodeName": name,
+        "ID": str(cluster.plan.nodes.index(name) + 1),
+        "State": str(cluster.nodes[name].state),
+        "NodeWeight": weight,
+        "DynamicWeight": int(name in cluster.votes.nodes),
+    }
+    return Thing("ClusterNode", properties)
+
+
+def _checkpoints(world: World, names: tuple[str, ...], pattern: str | None) -> list[Thing]:
+    wanted = listings.wildcard(pattern or "*")
+    return [
+        Thing("ClusterCheckpoint", {"Resource": resource(world.cluster, name), "Name": str(checkpoint.key)})
+        for name in names
+        for checkpoint in database.listed(world.plan, world.database.root, name)
+        if wanted.fullmatch(str(checkpoint.key))
+    ]

@@ -1,0 +1,129 @@
+"""What a typed command goes on to do once it was answered: make its writes, and wait for what it waits for."""
+
+from __future__ import annotations
+
+from msgspec import Struct
+
+from failsim.checkpoint.effects import Op
+from failsim.cluster.conditions import Condition
+from failsim.cluster.effects import sleep
+from failsim.commands.requests import FOREVER, Shell
+from failsim.driver.core.databases import AwaitUpdate
+from failsim.driver.core.flights import IN_FLIGHT, Flight, Running
+from failsim.driver.core.outcomes import Edit, calls
+from failsim.driver.core.world import Landings, Performers, World
+from failsim.driver.execution.results import Asked, conclude, refuse
+from failsim.driver.execution.writes import make
+from failsim.driver.handlers import updates
+from failsim.history import events
+from failsim.scenario.model import App
+
+
+class MakeEdit(Struct, frozen=True):
+    """The writes of one call of a command; answered whether the node is still there to make them."""
+
+    node: str
+    call: tuple[Edit, ...]
+    command: int
+    shell: Shell = Shell.REG
+
+
+class AwaitUntil(Struct, frozen=True):
+    """Answered True when the condition holds, False at that time, None where it held only while others went on."""
+
+    condition: Condition
+    time: int
+
+
+class Conclude(Struct, frozen=True):
+    """A command that waited has ended."""
+
+    asked: Asked
+    in_time: bool
+
+
+class Finish(Struct, frozen=True):
+    """The step has completed: what follows it may start."""
+
+    index: int
+
+
+def carry_out(asked: Asked, index: int) -> Op[None]:
+    """Make the writes of a command of this step, and wait for what it waits for."""
+    if asked.update is not None and not (yield AwaitUpdate(asked.update, asked.command, asked.shell)):
+        return
+    for call in calls(asked.edits):
+        yield from sleep("registry_write", f"step {index + 1}")
+        if not (yield MakeEdit(asked.node, call, asked.command, asked.shell)):
+            return
+    if asked.wait is not None:
+        in_time: bool | None = True
+        if asked.condition is not None:
+            in_time = None
+        while in_time is None and asked.condition is not None:
+            # A group that has just arrived is not settled: whoever brings it online goes on in the same instant.
+            in_time = yield AwaitUntil(asked.condition, asked.until)
+        if asked.replies:
+            yield from asked.await_replies()
+        yield Conclude(asked, bool(in_time))
+
+
+def _make_edit(world: World, running: Running, effect: MakeEdit) -> object:
+    if not world.cluster.nodes[effect.node].system:
+        return False
+    act = world.steps[getattr(running.operation, "index")].act  # noqa: B009 - only steps and their scripts make edits
+    by = act.resource if isinstance(act, App) else events.OPERATOR
+    update = make(world, effect.node, effect.call, effect.command, by)
+    if update is None:
+        return True
+    return _await_update(world, running, AwaitUpdate(update, effect.command, effect.shell))
+
+
+def _await_update(world: World, running: Running, effect: AwaitUpdate) -> object:
+    if effect.command not in world.replies:
+        return world.park(running, effect)
+    return _updated(world, running, effect)
+
+
+def _update_over(world: World, running: Running, flight: Flight) -> bool:
+    return _updated(world, running, flight.effect)
+
+
+def _updated(world: World, running: Running, effect: AwaitUpdate) -> bool:
+    error = world.replies.pop(effect.command)
+    if error is None:
+        return True
+    updates.give_up(world, effect.command)
+    refuse(world, running, effect.typed, effect.shell, error)
+    return False
+
+
+def _await_until(world: World, running: Running, effect: AwaitUntil) -> object:
+    if effect.condition.holds(world.cluster):
+        return True
+    if effect.time >= FOREVER:
+        return world.park(running, effect, effect.condition)
+    flight = Flight(running, effect)
+    flight.length, flight.condition = effect.time - world.now, effect.condition
+    world.clock.launch(flight)
+    return IN_FLIGHT
+
+
+def _waited_until(world: World, _: Running, flight: Flight) -> bool | None:
+    effect: AwaitUntil = flight.effect
+    if effect.condition.holds(world.cluster):
+        return True
+    return None if world.now < effect.time else False
+
+
+def _conclude(world: World, running: Running, effect: Conclude) -> None:
+    conclude(world, running, effect.asked, effect.in_time)
+
+
+PERFORMERS: Performers = {
+    MakeEdit: _make_edit,
+    AwaitUpdate: _await_update,
+    AwaitUntil: _await_until,
+    Conclude: _conclude,
+}
+LANDINGS: Landings = {AwaitUpdate: _update_over, AwaitUntil: _waited_until}

@@ -1,0 +1,324 @@
+"""What a registry command would change, read off a tree.
+
+Nothing is changed here. A command that cannot succeed has the writes that it intended and the documented error;
+deleting a key is one write for each value and key that vanishes, creating missing parents is none.
+
+Sources:  reg.exe: facts 108 to 111; the registry provider: fact 116.
+Assumed:  the texts of the registry provider's errors.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from itertools import zip_longest
+
+from failsim.commands.requests import (
+    CANCELLED,
+    ClearValue,
+    CompareKeys,
+    CopyItem,
+    CopyKey,
+    CopyValue,
+    CreateKey,
+    DeleteKey,
+    DeleteValue,
+    DeleteValues,
+    ExportKey,
+    ImportFile,
+    Nothing,
+    QueryKey,
+    RegistryRequest,
+    RestoreKey,
+    SaveKey,
+    SetValue,
+    Shell,
+    Target,
+)
+from failsim.driver.core.outcomes import SUCCESS, Edit, Outcome, done, done_if, failed
+from failsim.driver.execution.queries import compare, query
+from failsim.history.events import Change
+from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Value, Win32, diff, physical, upcase
+from failsim.registry.reg_text import RegCreate, RegDeleteKey, RegDeleteValue, RegFile, RegSet, in_view
+from failsim.registry.values import Type
+from failsim.shells.filesystem import RunFile
+
+
+def outcome(
+    request: RegistryRequest,
+    shell: Shell,
+    root: KeyTree,
+    file: RunFile | RegFile | None = None,
+    look: Callable[[Target], KeyTree] | None = None,
+) -> Outcome:
+    """What the command does to a registry that stands as `root` does (HKEY_LOCAL_MACHINE).
+
+    `file`: what the file holds that it names, where the run has written one.
+    `look` answers with the root under which another key that it names stands: perhaps on another node.
+    """
+    elsewhere = (lambda _: root) if look is None else look
+    match request:
+        case CreateKey():
+            return _create(request, shell, root)
+        case SetValue():
+            return _set(request, shell, root)
+        case DeleteValue(target, name):
+            edit = Edit(Change.DELETE, target.key, name)
+            tree = root.at(target.key)
+            return done_if(shell, (edit,), tree is not None and tree.value(name) is not None)
+        case DeleteValues(target):
+            tree = root.at(target.key)
+            return done_if(shell, tuple(_all_values(target.key, tree or EMPTY)), tree is not None)
+        case DeleteKey():
+            return _delete_key(request, shell, root)
+        case ImportFile():
+            return _import(request, root, file)
+        case ExportKey() | SaveKey():
+            return _write_file(request, root, there=file is not None)
+        case RestoreKey():
+            return _restore(request, root, file)
+        case CopyKey():
+            return _copy(request, root, elsewhere(request.source))
+        case CompareKeys():
+            return compare(request, elsewhere(request.left), elsewhere(request.right))
+        case QueryKey():
+            return query(request, root)
+        case CopyValue():
+            return _copy_value(request, root, elsewhere(request.source))
+        case ClearValue():
+            return _clear_value(request, shell, root)
+        case CopyItem():
+            return _copy_item(request, root, elsewhere(request.source))
+        case Nothing(output):
+            return Outcome(output=output)
+
+
+def _create(request: CreateKey, shell: Shell, root: KeyTree) -> Outcome:
+    key = request.target.key
+    tree = root.at(key)
+    default = request.default
+    edits = (Edit(Change.CREATE, key) if default is None else Edit(Change.SET, key, "", default),)
+    if tree is not None and not request.may_exist:
+        return failed(shell, edits, Win32.ALREADY_EXISTS, "A key in this path already exists.")
+    if tree is not None and key.names and shell is Shell.POWERSHELL and not request.opens:
+        # New-Item -Force makes a key that is there anew: what was in it is gone (PowerShell issue 5444).
+        anew = (Edit(each.change, each.key, each.name, each.value, gone=key) for each in edits)
+        return done(shell, (*tuple(vanishing(key, tree))[:-1], *anew))
+    if not request.parents and key.names and root.at(key.parent) is None:
+        return failed(shell, edits, Win32.FILE_NOT_FOUND)
+    return done(shell, edits)
+
+
+def _set(request: SetValue, shell: Shell, root: KeyTree) -> Outcome:
+    key = request.target.key
+    tree = root.at(key)
+    before = None if tree is None else tree.value(request.name)
+    value = _as_before(request.value, before) if request.keeps_type and before is not None else request.value
+    edits = (Edit(Change.SET, key, request.name, value),)
+    if tree is None and not request.creates_key:
+        text = f"Cannot find path 'HKLM:\\{key}' because it does not exist."
+        return failed(shell, edits, Win32.FILE_NOT_FOUND, text)
+    if before is not None and not request.may_exist:
+        return failed(shell, edits, Win32.ALREADY_EXISTS, "The property already exists.")
+    if before is not None and not request.confirmed:
+        return Outcome(output=CANCELLED)
+    return done(shell, edits)
+
+
+def _as_before(value: Value, before: Value) -> Value:
+    """The data in the type of what it replaces, if it fits: as the registry provider of PowerShell converts it."""
+    data = value.plain()
+    match before.type:
+        case Type.SZ:
+            return Value.sz(str(data))
+        case Type.EXPAND_SZ:
+            return Value.expand_sz(str(data))
+        case Type.MULTI_SZ if data != "":
+            return Value.multi_sz([str(data)])
+        case Type.DWORD | Type.QWORD if str(data).isdecimal() and int(str(data)) < 2**32:
+            return Value.dword(int(str(data))) if before.type == Type.DWORD else Value.qword(int(str(data)))
+        case Type.BINARY if str(data).isdecimal() and int(str(data)) < 2**8:
+            return Value.binary(bytes([int(str(data))]))
+    return value
+
+
+def _delete_key(request: DeleteKey, shell: Shell, root: KeyTree) -> Outcome:
+    key = request.target.key
+    tree = root.at(key)
+    if tree is None:
+        return failed(shell, (Edit(Change.DELETE, key),), Win32.FILE_NOT_FOUND)
+    edits = tuple(vanishing(key, tree))
+    if not request.recurse and tree.keys:
+        text = f"The item at HKLM:\\{key} has children and the Recurse parameter was not specified."
+        return failed(shell, edits, Win32.ACCESS_DENIED, text)
+    return done(shell, edits)
+
+
+def _all_values(key: KeyPath, tree: KeyTree, gone: KeyPath | None = None) -> Iterator[Edit]:
+    return (Edit(Change.DELETE, key, name, gone=gone) for name, _ in tree.values.items())
+
+
+def vanishing(key: KeyPath, tree: KeyTree) -> Iterator[Edit]:
+    """Every value and key that goes with a key, deepest first."""
+    for names, below in reversed(list(tree.walk())):
+        path = KeyPath((*key.names, *names))
+        yield from _all_values(path, below, key)
+        yield Edit(Change.DELETE, path, gone=key)
+
+
+def _import(request: ImportFile, root: KeyTree, file: RunFile | RegFile | None) -> Outcome:
+    if isinstance(file, RunFile) and file.text:
+        return done(Shell.REG, tuple(_differences(root, physical(file.key, request.view), file.tree, keep=True)))
+    content = in_view(file, request.view) if isinstance(file, RegFile) else request.content
+    if content is None or isinstance(file, RunFile):
+        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND, f"ERROR: Error opening the file {request.file}.")
+    return done(Shell.REG, tuple(_file_edits(content, root)))
+
+
+def _file_edits(file: RegFile, root: KeyTree) -> Iterator[Edit]:
+    """The writes of a `.reg` file, in its order; what it only repeats is written all the same."""
+    for entry, following in zip_longest(file.entries, file.entries[1:]):
+        match entry:
+            case RegSet(key=key, name=name, value=value):
+                yield Edit(Change.SET, key, name, value)
+                root = root.with_value(key, name, value)
+            case RegCreate(key=key):
+                # Only a section without a value is a write of its own: a value creates its key as a missing parent.
+                if root.at(key) is None and not isinstance(following, RegSet):
+                    yield Edit(Change.CREATE, key)
+                    root = root.with_key(key)
+            case RegDeleteValue(key=key, name=name):
+                tree = root.at(key)
+                if tree is not None and tree.value(name) is not None:
+                    yield Edit(Change.DELETE, key, name)
+                    root = root.without_value(key, name)
+            case RegDeleteKey(key=key):
+                tree = root.at(key)
+                if tree is not None:
+                    yield from vanishing(key, tree)
+                    root = root.without_key(key)
+
+
+def _differences(root: KeyTree, key: KeyPath, tree: KeyTree, *, keep: bool) -> Iterator[Edit]:
+    """The writes that turn what stands at `key` into `tree`; `keep`: nothing that is only here is deleted.
+
+    A new key with values is none: the first of them creates it, as a missing parent.
+    """
+    here = root.at(key)
+    if here is None and not tree.values:
+        yield Edit(Change.CREATE, key)
+    for change in diff(EMPTY if here is None else here, tree):
+        path = KeyPath((*key.names, *change.path))
+        if change.kind is ChangeKind.DELETED:
+            if not keep:
+                yield Edit(Change.DELETE, path, change.name)
+        elif change.name is None:
+            created = tree.at(change.path)
+            assert created is not None, f"{path} is created, and is not in the tree"
+            if not created.values:
+                yield Edit(Change.CREATE, path)
+        else:
+            yield Edit(Change.SET, path, change.name, change.after)
+
+
+def _write_file(request: ExportKey | SaveKey, root: KeyTree, *, there: bool) -> Outcome:
+    key = request.target.key
+    tree = root.at(key)
+    if tree is None:
+        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND)
+    if there and not request.overwrite:
+        text = f"ERROR: The file {request.file} exists; /y overwrites it."
+        return failed(Shell.REG, (), Win32.ALREADY_EXISTS, text)
+    return Outcome(output=SUCCESS, file=RunFile(key, tree.without_volatile(), isinstance(request, ExportKey)))
+
+
+def _restore(request: RestoreKey, root: KeyTree, file: RunFile | RegFile | None) -> Outcome:
+    key, tree = request.target.key, request.content
+    if isinstance(file, RegFile) or (isinstance(file, RunFile) and file.text):
+        return failed(Shell.REG, (), Win32.NOT_REGISTRY_FILE)
+    if file is not None:
+        tree = file.tree
+    if tree is None:
+        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND, f"ERROR: Error opening the file {request.file}.")
+    if root.at(key) is None:
+        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND)
+    return Outcome(tuple(_differences(root, key, tree, keep=False)), output=SUCCESS, restored=(key, tree))
+
+
+def _copy(request: CopyKey, root: KeyTree, source: KeyTree) -> Outcome:
+    tree = source.at(request.source.key)
+    if tree is None:
+        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND)
+    if not request.recurse:
+        tree = KeyTree(tree.values)
+    return done(Shell.REG, tuple(_differences(root, request.target.key, tree, keep=True)))
+
+
+# --- the registry provider's items and properties ---------------------------------------------------------------
+
+
+def _copy_value(request: CopyValue, root: KeyTree, source: KeyTree) -> Outcome:
+    """Rename, copy or move one value; a value that is there already stands in the way of a new name only."""
+    here, there = source.at(request.source.key), root.at(request.target.key)
+    value = None if here is None else here.value(request.name)
+    goes = (Edit(Change.DELETE, request.source.key, request.name),) if request.moves else ()
+    if value is None:
+        text = f"Property {request.name} does not exist at path HKLM:\\{request.source.key}."
+        return failed(Shell.POWERSHELL, goes, Win32.FILE_NOT_FOUND, text)
+    edits = (Edit(Change.SET, request.target.key, request.new_name, value), *goes)
+    if there is None:
+        return _no_path(request.target.key, edits)
+    renames = request.source.key == request.target.key and request.moves
+    if renames and there.value(request.new_name) is not None and upcase(request.name) != upcase(request.new_name):
+        return failed(Shell.POWERSHELL, edits, Win32.ALREADY_EXISTS, "The property already exists.")
+    if renames and upcase(request.name) == upcase(request.new_name):
+        edits = (*goes, edits[0])  # only its letters change: the new one must stand last
+    return done(Shell.POWERSHELL, edits)
+
+
+def _clear_value(request: ClearValue, shell: Shell, root: KeyTree) -> Outcome:
+    """The data becomes that of a value which has just been made: no text, no bytes, 0."""
+    key = request.target.key
+    tree = root.at(key)
+    value = None if tree is None else tree.value(request.name)
+    if value is None:
+        text = f"Property {request.name} does not exist at path HKLM:\\{key}."
+        return failed(shell, (Edit(Change.SET, key, request.name, Value.sz("")),), Win32.FILE_NOT_FOUND, text)
+    return done(shell, (Edit(Change.SET, key, request.name, _emptied(value)),))
+
+
+def _emptied(value: Value) -> Value:
+    match value.type:
+        case Type.DWORD | Type.DWORD_BIG_ENDIAN:
+            return Value(value.type, bytes(4))
+        case Type.QWORD:
+            return Value.qword(0)
+        case Type.SZ | Type.EXPAND_SZ:
+            return Value(value.type, bytes(2))
+        case Type.MULTI_SZ:
+            return Value.multi_sz([])
+    return Value(value.type, b"")
+
+
+def _copy_item(request: CopyItem, root: KeyTree, source: KeyTree) -> Outcome:
+    """Copy, move or rename a key. Into a key that is there: below it, under its own name (as items go into folders)."""
+    old, new = request.source.key, request.target.key
+    tree = source.at(old)
+    goes = tuple(vanishing(old, EMPTY if tree is None else tree)) if request.moves else ()
+    if tree is None:
+        return _no_path(old, goes)
+    if root.at(new) is not None and not request.renames:
+        new = new / old.name
+    if request.renames and root.at(new) is not None:
+        return failed(Shell.POWERSHELL, goes, Win32.ALREADY_EXISTS, "A key in this path already exists.")
+    if root.at(new.parent) is None:
+        return _no_path(new.parent, goes)
+    if old.covers(new):
+        text = f"Cannot copy the key 'HKLM:\\{old}' into itself."
+        return failed(Shell.POWERSHELL, goes, Win32.INVALID_PARAMETER, text)
+    copied = tree if request.recurse or request.moves else KeyTree(tree.values)
+    return done(Shell.POWERSHELL, (*_differences(root, new, copied, keep=True), *goes))
+
+
+def _no_path(key: KeyPath, edits: tuple[Edit, ...]) -> Outcome:
+    text = f"Cannot find path 'HKLM:\\{key}' because it does not exist."
+    return failed(Shell.POWERSHELL, edits, Win32.FILE_NOT_FOUND, text)

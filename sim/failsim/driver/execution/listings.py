@@ -1,0 +1,304 @@
+"""What cluster.exe and the cmdlets print: status, properties, owners, checkpoints, and what a command has begun.
+
+Sources:  the words of states (facts 58-60, 119); what each switch displays (facts 118-121, TechNet cc785087).
+Assumed:  the tables' form, which no document gives; `0x` beside the numbers of cluster.exe's properties.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Sequence
+from functools import lru_cache
+
+from failsim.cluster import database, reconfiguration
+from failsim.cluster.plan import ClusterPlan
+from failsim.cluster.profile import GENERATIONS
+from failsim.cluster.properties import group_default, resource_default
+from failsim.cluster.state import Cluster, State
+from failsim.commands.cluster_names import PLACEHOLDER
+from failsim.commands.requests import (
+    ClusterVerb,
+    GroupVerb,
+    NodeVerb,
+    OnCluster,
+    OnGroup,
+    OnNode,
+    OnResource,
+    ResourceVerb,
+    Shell,
+)
+from failsim.history import events
+from failsim.registry import KeyTree, Type, Value
+from failsim.shells.safe_patterns import simple_wildcard
+
+WIDTHS = {"Resource": 20, "Group": 20, "Node": 15}
+"""How wide columns are at least."""
+
+
+def table(headers: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    """Rows under headers, each column as wide as its widest entry."""
+    return _table(tuple(headers), *map(tuple, rows))
+
+
+@lru_cache(maxsize=256)
+def _table(headers: tuple[str, ...], *listed: tuple[str, ...]) -> str:
+    columns = zip(headers, *listed, strict=True)
+    widths = [max([WIDTHS.get(column[0], 0), *map(len, column)]) for column in columns]
+    lines = [headers, ["-" * width for width in widths], *listed]
+    return "\n".join(
+        " ".join(each.ljust(width) for each, width in zip(line, widths, strict=True)).rstrip() for line in lines
+    )
+
+
+def group_word(cluster: Cluster, group: str) -> str:
+    """Group status words (TechNet cc783967; fact 119)."""
+    states = {cluster.resources[each].state for each in cluster.plan.groups[group].resources}
+    if not states or states <= {State.OFFLINE, State.FAILED}:
+        return "Offline"
+    return "Online" if states == {State.ONLINE} else "Partially Online"
+
+
+# --- status -------------------------------------------------------------------------------------------------
+
+
+def resources(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
+    """The status of resources."""
+    plan = cluster.plan.resources
+    if shell is Shell.POWERSHELL:
+        rows = [(name, cluster.resources[name].state, plan[name].group, plan[name].type) for name in names]
+        return table(("Name", "State", "OwnerGroup", "ResourceType"), rows)
+    shown = [(name, plan[name].group, cluster.owner(name), cluster.resources[name].state) for name in names]
+    return table(("Resource", "Group", "Node", "Status"), shown)
+
+
+def groups(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
+    """The status of groups."""
+    if shell is Shell.POWERSHELL:
+        rows = [(name, cluster.groups[name].owner, group_word(cluster, name)) for name in names]
+        return table(("Name", "OwnerNode", "State"), rows)
+    shown = [(name, cluster.groups[name].owner, group_word(cluster, name)) for name in names]
+    return table(("Group", "Node", "Status"), shown)
+
+
+def nodes(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
+    """The status of nodes, with their numbers."""
+    numbers = {node: str(number) for number, node in enumerate(cluster.plan.nodes, 1)}
+    if shell is Shell.POWERSHELL:
+        return table(("Name", "ID", "State"), [(name, numbers[name], cluster.nodes[name].state) for name in names])
+    return table(("Node", "Node ID", "Status"), [(name, numbers[name], cluster.nodes[name].state) for name in names])
+
+
+def event_log(entries: Iterable[events.EventLog], starts_at: int) -> str:
+    """Entries of event logs, stamped by the clocks of their nodes; `starts_at`: the time of day when time started."""
+    rows = []
+    for each in entries:
+        seconds = (starts_at + each.stamp) // 1_000_000 % 86_400
+        time = f"{seconds // 3600:02}:{seconds // 60 % 60:02}:{seconds % 60:02}"
+        rows.append((time, each.node or "", each.source, str(each.event_id), each.text))
+    return table(("TimeGenerated", "MachineName", "Source", "EventID", "Message"), rows)
+
+
+def begun(shell: Shell, request: object) -> str:
+    """What cluster.exe says when the cluster has accepted a command, before anything has come of it."""
+    match request:
+        case OnResource(verb=verb, resource=str(name)) if shell is Shell.CLUSTER:
+            return _RESOURCE_WORDS.get(verb, "").format(name)
+        case OnGroup(verb=verb, group=str(name)) if shell is Shell.CLUSTER:
+            return _GROUP_WORDS.get(verb, "").format(name)
+    return ""
+
+
+_RESOURCE_WORDS = {
+    ResourceVerb.ONLINE: "Bringing resource '{}' online...",
+    ResourceVerb.OFFLINE: "Taking resource '{}' offline...",
+    ResourceVerb.FAIL: "Failing resource '{}'...",
+}
+_GROUP_WORDS = {
+    GroupVerb.ONLINE: "Bringing group '{}' online...",
+    GroupVerb.OFFLINE: "Taking group '{}' offline...",
+    GroupVerb.MOVE: "Moving group '{}'...",
+}
+"""What cluster.exe says first (general knowledge: assumed)."""
+
+
+# --- lists --------------------------------------------------------------------------------------------------
+
+
+def of_resource(cluster: Cluster, shell: Shell, request: OnResource, root: KeyTree) -> str:
+    """What a resource has: its status, owners, dependencies, checkpoints or properties; without a name, all have.
+
+    `root`: HKEY_LOCAL_MACHINE with the cluster database below it.
+    """
+    names = tuple(cluster.resources) if request.resource is None else (request.resource,)
+    match request.verb:
+        case ResourceVerb.STATUS:
+            return resources(cluster, shell, names)
+        case ResourceVerb.OWNERS:
+            return table(
+                ("Possible Owner Nodes",),
+                [(each,) for name in names for each in reconfiguration.possible_owners(cluster, name)],
+            )
+        case ResourceVerb.DEPENDENCIES:
+            needed = [need for name in names for need in cluster.plan.resources[name].depends_on]
+            return resources(cluster, shell, needed) if shell is not Shell.POWERSHELL else _expression(names[0], needed)
+        case ResourceVerb.CHECKPOINTS:
+            return "\n".join(_checkpoints(cluster.plan, root, names, request.name))
+        case ResourceVerb.PRIVATE | ResourceVerb.COMMON as verb:
+            found = [(name, stored(cluster.plan, root, name, common=verb is ResourceVerb.COMMON)) for name in names]
+            return _properties(shell, "Resource", found, request.name)
+    assert request.verb is ResourceVerb.CRYPTO, f"{request.verb} lists nothing"
+    return ""  # there are none (fact 25: they are keys of cryptographic providers)
+
+
+def _expression(name: str, needed: Sequence[str]) -> str:
+    return table(("Resource", "DependencyExpression"), [(name, " and ".join(f"([{need}])" for need in needed))])
+
+
+def _checkpoints(plan: ClusterPlan, root: KeyTree, names: Iterable[str], pattern: str | None) -> Iterable[str]:
+    wanted = wildcard(pattern or "*")
+    for name in names:
+        for checkpoint in database.listed(plan, root, name):
+            if wanted.fullmatch(str(checkpoint.key)):
+                yield f"{name}    '{checkpoint.key}'"
+
+
+def wildcard(pattern: str) -> re.Pattern[str]:
+    """`*` and `?`, whatever the case."""
+    return re.compile(simple_wildcard(pattern), re.IGNORECASE)
+
+
+def of_group(cluster: Cluster, shell: Shell, request: OnGroup) -> str:
+    """What a group has: its status (or that of those which a node owns), preferred owners, properties."""
+    names = tuple(cluster.groups) if request.group is None else (request.group,)
+    match request.verb:
+        case GroupVerb.STATUS:
+            owned = [name for name in names if request.node in (None, cluster.groups[name].owner)]
+            return groups(cluster, shell, owned)
+        case GroupVerb.OWNERS:
+            preferred = cluster.plan.groups[names[0]].preferred_owners
+            return table(("Preferred Owner Nodes",), [(node,) for node in preferred])
+    assert request.verb is GroupVerb.COMMON, f"{request.verb} lists nothing"
+    defaults = _defaults(cluster.plan, group_default, GENERATIONS[cluster.plan.profile].group)
+    return _properties(
+        shell,
+        "Group",
+        [(name, {**defaults, **cluster.plan.groups[name].properties}) for name in names],
+        request.name,
+    )
+
+
+def of_node(cluster: Cluster, shell: Shell, request: OnNode, names: Sequence[str]) -> str:
+    """What a node has: its status, its properties; networks are not modelled, so it has no interfaces to list."""
+    match request.verb:
+        case NodeVerb.STATUS if request.columns:
+            shown = ([node_property(cluster, name, each) for each in request.columns] for name in names)
+            return table(request.columns, shown)
+        case NodeVerb.STATUS:
+            return nodes(cluster, shell, names)
+        case NodeVerb.INTERFACES:
+            return table(("Node", "Network", "Status"), [])
+    return _properties(shell, "Node", [(name, {"NodeName": Value.sz(name)}) for name in names], None)
+
+
+def node_property(cluster: Cluster, node: str, name: str) -> str:
+    """A property of a node, as it is shown (MSDN nodes-nodeweight, nodes-dynamicweight)."""
+    match name:
+        case "Name":
+            return node
+        case "ID":
+            return str(cluster.plan.nodes.index(node) + 1)
+        case "State":
+            return cluster.nodes[node].state
+        case "NodeWeight":
+            return str(int(node not in cluster.plan.quorum.without_vote))
+    assert name == "DynamicWeight", f"{name} is not a node property"
+    return str(int(node in cluster.votes.nodes))
+
+
+def cluster_property(cluster: Cluster, name: str) -> str:
+    """A property of the cluster, as it is shown."""
+    quorum = cluster.plan.quorum
+    match name:
+        case "Name":
+            return NAME
+        case "DynamicQuorum":
+            return str(int(quorum.dynamic))
+        case "WitnessDynamicWeight":
+            return str(int(cluster.votes.witness))
+    assert name == "LowerQuorumPriorityNodeID", f"{name} is not a cluster property"
+    return str(0 if quorum.lower_priority is None else cluster.plan.nodes.index(quorum.lower_priority) + 1)
+
+
+def stored(plan: ClusterPlan, root: KeyTree, name: str, *, common: bool) -> dict[str, Value]:
+    """The properties of a resource as the cluster database has them."""
+    tree = root.at(database.parameter_key(plan, name, common=common))
+    if tree is None:
+        return {}
+    if not common:
+        return dict(tree.values.items())
+    defaults = _defaults(plan, resource_default, GENERATIONS[plan.profile].resource)
+    return {name: tree.value(name) or default for name, default in defaults.items()}
+
+
+def _defaults(plan: ClusterPlan, default: Callable[[ClusterPlan, str], int], names: Iterable[str]) -> dict[str, Value]:
+    """Common properties where nobody has set them."""
+    numbers = {name: Value.dword(default(plan, name)) for name in names}
+    return {"Description": Value.sz(""), **numbers}
+
+
+def _properties(shell: Shell, kind: str, found: Iterable[tuple[str, dict[str, Value]]], only: str | None) -> str:
+    shown = [
+        (name, prop, value)
+        for name, values in found
+        for prop, value in values.items()
+        if only is None or prop.lower() == only.lower()
+    ]
+    if shell is Shell.POWERSHELL:
+        return table(("Object", "Name", "Value"), [(name, prop, _data(value)) for name, prop, value in shown])
+    rows = [(LETTERS.get(value.type, "B"), name, prop, _data(value, hexadecimal=True)) for name, prop, value in shown]
+    return table(("T", kind, "Name", "Value"), rows)
+
+
+LETTERS: dict[int, str] = {Type.SZ: "S", Type.EXPAND_SZ: "X", Type.DWORD: "D", Type.QWORD: "U", Type.MULTI_SZ: "M"}
+"""What cluster.exe writes in front of a property for its format; bytes are B."""
+
+
+def _data(value: Value, *, hexadecimal: bool = False) -> str:
+    plain = value.plain()
+    if isinstance(plain, int):
+        return f"{plain} ({plain:#x})" if hexadecimal else str(plain)
+    return plain if isinstance(plain, str) else value.show()
+
+
+# --- what has come of it ------------------------------------------------------------------------------------
+
+
+def settled(cluster: Cluster, shell: Shell, request: OnResource | OnGroup) -> str:
+    """What a command that waited says in the end: the status as it stands; nothing of what was deleted meanwhile."""
+    if isinstance(request, OnResource):
+        return resources(cluster, shell, [name for name in (request.resource,) if name in cluster.resources])
+    return groups(cluster, shell, [name for name in (request.group,) if name in cluster.groups])
+
+
+def of_cluster(plan: ClusterPlan, request: OnCluster) -> str:
+    """`cluster /version`, `cluster /list`: the generation that is simulated, and the one cluster there is."""
+    if request.verb is ClusterVerb.LIST:
+        return table(("Cluster Name",), [(NAME,)])
+    if request.verb is ClusterVerb.QUORUM:
+        quorum = plan.quorum
+        return table(("Cluster", "QuorumResource", "QuorumType"), [(NAME, quorum.witness, quorum.model)])
+    version = GENERATIONS[plan.profile].releases[plan.release]
+    return f"Cluster Name: {NAME}\nCluster Version: {version} (Windows {plan.release})"
+
+
+NAME = PLACEHOLDER
+"""What the cluster is called: the scenario language gives it no name."""
+
+
+def service(shell: Shell, name: str, *, runs: bool) -> str:
+    """A service as `sc query` and `Get-Service` show it (general knowledge: assumed)."""
+    if shell is Shell.POWERSHELL:
+        return table(("Status", "Name"), [("Running" if runs else "Stopped", name)])
+    state = "4  RUNNING" if runs else "1  STOPPED"
+    kind = "10  WIN32_OWN_PROCESS"
+    return f"\nSERVICE_NAME: {name}\n        TYPE               : {kind}\n        STATE              : {state}"

@@ -1,0 +1,167 @@
+"""What `reg query`, `reg compare` and their cmdlets print of a registry.
+
+Sources:  TechNet cc742028, cc742038 (fact 110).
+Assumed:  the form of the lines that a comparison prints (its marks =, < and > are documented), the words after a
+          search and its exit status 1 where nothing matches, `*` and `?` as the pattern's wildcards.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+
+from failsim.commands.requests import CompareKeys, Listing, QueryKey, Search, Shell, Show, Target
+from failsim.driver.core.outcomes import SUCCESS, Outcome, failed
+from failsim.registry import KeyPath, KeyTree, Value, Win32, type_name, upcase
+from failsim.shells.safe_patterns import simple_wildcard
+
+
+def compare(request: CompareKeys, left_root: KeyTree, right_root: KeyTree) -> Outcome:
+    """What two keys have in common, and what not."""
+    left, right = left_root.at(request.left.key), right_root.at(request.right.key)
+    if left is None or right is None:
+        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND)
+    if request.name is not None and None in (left.value(request.name), right.value(request.name)):
+        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND)
+    lines, same = [], True
+    for equal, line in _compared(request, left, right):
+        same = same and equal
+        if request.show is Show.ALL or request.show is (Show.MATCHES if equal else Show.DIFFERENCES):
+            lines.append(line)
+    found = "Result Compared: Identical" if same else "Result Compared: Different"
+    return Outcome(status=0 if same else 2, output="\n".join((*lines, found, SUCCESS)))
+
+
+def _compared(request: CompareKeys, left: KeyTree, right: KeyTree) -> Iterator[tuple[bool, str]]:
+    """Each value and key of either side: whether it is the same on both, and its line."""
+    pairs: list[tuple[tuple[str, ...], KeyTree, KeyTree]] = [((), left, right)]
+    while pairs:
+        names, one, other = pairs.pop(0)
+        sides = ("\\".join((_shown(target), *names)) for target in (request.left, request.right))
+        here, there = sides
+        for name in _either(one.values.items(), other.values.items()):
+            if request.name is None or upcase(name) == upcase(request.name):
+                yield from _compared_value(name, (here, one.value(name)), (there, other.value(name)))
+        for name in _either(one.keys.items(), other.keys.items()) if request.recurse and request.name is None else ():
+            mine, theirs = one.at((name,)), other.at((name,))
+            if mine is not None and theirs is not None:
+                yield True, f"= Key:  {here}\\{name}"
+                pairs.append(((*names, name), mine, theirs))
+            else:
+                yield False, f"< Key:  {here}\\{name}" if theirs is None else f"> Key:  {there}\\{name}"
+
+
+def _compared_value(
+    name: str, left: tuple[str, Value | None], right: tuple[str, Value | None]
+) -> Iterator[tuple[bool, str]]:
+    if left[1] == right[1]:
+        yield True, _value_line("=", left[0], name, left[1])
+        return
+    for mark, (key, value) in (("<", left), (">", right)):
+        if value is not None:
+            yield False, _value_line(mark, key, name, value)
+
+
+def _value_line(mark: str, key: str, name: str, value: Value | None) -> str:
+    assert value is not None
+    data = _data_text(QueryKey(Target(KeyPath(()))), value)
+    return f"{mark} Value:  {key}  {name or '(Default)'}  {type_name(value.type)}  {data}"
+
+
+def _either(one: Iterable[tuple[str, object]], other: Iterable[tuple[str, object]]) -> list[str]:
+    """The names of both sides, each once as Windows compares them, in order."""
+    found = {upcase(name): name for name, _ in (*other, *one)}
+    return [found[folded] for folded in sorted(found)]
+
+
+def _shown(target: Target) -> str:
+    root = "HKEY_LOCAL_MACHINE" if target.node is None else f"\\\\{target.node}\\HKEY_LOCAL_MACHINE"
+    return "\\".join((root, *target.key.names))
+
+
+def query(request: QueryKey, root: KeyTree) -> Outcome:
+    """A key's values, and the keys below it."""
+    shell = request.shell
+    tree = root.at(request.target.key)
+    if tree is not None and request.name == "" and tree.value("") is None and shell is Shell.REG:
+        return Outcome(output=f"{_shown(request.target)}\n    (Default)    REG_SZ    (value not set)")  # fact 183
+    if tree is None or (request.name is not None and not request.recurse and tree.value(request.name) is None):
+        return failed(shell, (), Win32.FILE_NOT_FOUND)
+    if request.listing is Listing.DATA:
+        value = tree.value(request.name or "")
+        assert value is not None
+        return Outcome(output=_data_text(request, value))
+    matches = 0
+    lines: list[str] = []
+    for names, key in tree.walk():
+        if len(names) > 1 and not request.recurse:
+            continue
+        if request.listing is Listing.CHILDREN and not names:
+            continue
+        # Without /s reg query names the next tier of keys and does not look into them (TechNet cc742028).
+        inside = not names or request.recurse or request.listing is Listing.CHILDREN
+        values = [each for each in key.values.items() if inside and _listed(request, *each)]
+        named = bool(names) and _names_key(request, names[-1])
+        if request.listing is Listing.VALUES and names:
+            continue
+        if values or named or (not names and request.search is None):
+            lines.append("\\".join((_shown(request.target), *names)))
+            lines += [_listed_line(request, *each) for each in values]
+            matches += len(values) + named
+    if request.search is not None:
+        output = "\n".join((*lines, f"End of search: {matches} match(es) found."))
+        return Outcome(status=0 if matches else 1, output=output)
+    if request.name is not None and not matches:
+        return failed(shell, (), Win32.FILE_NOT_FOUND)
+    return Outcome(output="\n".join(lines))
+
+
+def _names_key(request: QueryKey, name: str) -> bool:
+    """Whether a key below is listed for its own sake."""
+    if request.search is None:
+        return request.name is None
+    return request.search.keys and not request.search.types and _matches(request.search, name)
+
+
+def _listed(request: QueryKey, name: str, value: Value) -> bool:
+    """Whether a value is listed."""
+    if request.name is not None and upcase(name) != upcase(request.name):
+        return False
+    search = request.search
+    if search is None:
+        return True
+    if search.types and value.type not in search.types:
+        return False
+    if search.names and _matches(search, name):
+        return True
+    shown = [_data_text(request, value)]
+    plain = value.plain()
+    if isinstance(plain, int):
+        shown.append(str(plain))  # a number is found in either form (assumed)
+    return search.data and any(_matches(search, text) for text in shown)
+
+
+def _matches(search: Search, text: str) -> bool:
+    pattern = simple_wildcard(search.text if search.exact else f"*{search.text}*")
+    flags = re.DOTALL if search.case else re.DOTALL | re.IGNORECASE
+    return re.fullmatch(pattern, text, flags) is not None
+
+
+def _data_text(request: QueryKey, value: Value) -> str:
+    """A value's data as the tool shows it: reg.exe numbers as `0x50`, bytes as `0102FF`, texts joined by `/se`."""
+    reg = request.shell is Shell.REG
+    match value.plain():
+        case int(number):
+            return f"{number:#x}" if reg else str(number)
+        case str(text):
+            return text
+        case list(texts):
+            return request.separator.join(texts) if reg else "{" + ", ".join(texts) + "}"
+    return value.data.hex().upper() if reg else "{" + ", ".join(map(str, value.data)) + "}"
+
+
+def _listed_line(request: QueryKey, name: str, value: Value) -> str:
+    if request.shell is not Shell.REG:
+        return f"    {name or '(default)'} : {_data_text(request, value)}"
+    kind = f"{type_name(value.type)} ({value.type})" if request.numbers else type_name(value.type)
+    return f"    {name or '(Default)'}    {kind}    {_data_text(request, value)}"

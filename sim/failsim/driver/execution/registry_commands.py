@@ -1,0 +1,184 @@
+"""Commands on a registry: what reg.exe, the registry cmdlets and applications change, and what refuses them.
+
+Also those that set a resource's parameters, which are writes below `HKLM\\Cluster`.
+
+Sources: facts 33-35, 95-97, 104.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from msgspec.structs import replace
+
+from failsim.cluster import database
+from failsim.commands.requests import Command, ImportFile, RegistryRequest, SetParameters, Target
+from failsim.driver.core.databases import Purpose
+from failsim.driver.core.outcomes import Edit, Outcome, calls
+from failsim.driver.core.world import World
+from failsim.driver.execution import unknown_keys
+from failsim.driver.execution.edits import outcome
+from failsim.driver.execution.name_resolution import KEYS, OnFile, disks, opened, with_nodes
+from failsim.driver.execution.results import Asked, no_cluster, node_for, record_command
+from failsim.driver.execution.writes import make
+from failsim.driver.handlers import node_registries, updates
+from failsim.driver.handlers.updates import record
+from failsim.history import events
+from failsim.history.events import OPERATOR
+from failsim.registry import KeyPath, KeyTree, Registry, Win32, Win32Error
+from failsim.registry.registry import check_value
+from failsim.scenario.model import App, Do
+
+
+def begin_edits(world: World, index: int, act: Do | App, command: Command) -> Asked:
+    """Answer a registry command: record it, and hand back the writes that it makes."""
+    node = node_for(world, act, command)
+    command, astray = with_nodes(world, node, command)
+    target = getattr(command.request, "target", None)
+    if target is not None and target.node is not None:
+        node = target.node
+    found = outcome_of(world, node, act, command)
+    if astray:
+        found = Outcome(found.edits, Win32.BAD_NETPATH, 1, f"ERROR: {Win32.BAD_NETPATH.text}")
+    by = act.resource if isinstance(act, App) else OPERATOR
+    number = record_command(
+        world,
+        index,
+        command,
+        node,
+        by=by,
+        status=found.status,
+        error=found.error,
+        output=found.output,
+        edits=found.edits,
+    )
+    if found.error is not None:
+        return Asked(number, node)
+    if found.doubt is not None:
+        unknown_keys.account(world, index, node, command, found.doubt)
+    return _begun(world, command, Asked(number, node, shell=command.shell), found, by)
+
+
+def _begun(world: World, command: Command, asked: Asked, found: Outcome, by: str) -> Asked:
+    """What the command does at once, and what is left of it."""
+    number, node = asked.command, asked.node
+    if found.file is not None:
+        world.files = disks(world).having(getattr(command.request, "file"), node, found.file).files  # noqa: B009
+    if found.restored is not None:
+        key, tree = found.restored
+        node_registries.registry_of(world, node, key).restore_key(key, tree)
+        node_registries.end_watches(world, node, (number,))
+        for edit in found.edits:
+            record(world, node, edit, number, nodes=(node,) if database.ROOT.covers(key) else None)
+        node_registries.touched(world, node, (number,))
+        return asked
+    if isinstance(command.request, SetParameters):
+        purpose = Purpose(number, found.edits, command.request)
+        return replace(asked, update=updates.send(world, node, purpose, (number,)))
+    if by != OPERATOR and any(database.ROOT.covers(edit.key) for edit in found.edits):
+        return replace(asked, edits=found.edits)
+    first = next(calls(found.edits), ())
+    if first:
+        make(world, node, first, number, by)
+    return replace(asked, edits=found.edits[len(first) :])
+
+
+def outcome_of(world: World, node: str, act: Do | App, command: Command) -> Outcome:
+    """What the command does, or why the node, the process or the registry refuses."""
+    request, shell = command.request, command.shell
+    if isinstance(request, SetParameters):
+        return _parameters(world, node, request)
+    assert isinstance(request, RegistryRequest)
+    target = getattr(request, "target", None)
+    root = _everything(world, node) if target is None else node_registries.registry_of(world, node, target.key).root
+    file, elsewhere = None, ""
+    if isinstance(request, OnFile):
+        request, file, elsewhere = opened(world, node, request)
+    if isinstance(request, ImportFile) and (undo := node_registries.undo_file(world, request.file)) is not None:
+        file = undo
+    run = partial(outcome, request, shell, file=file, look=partial(_root_of, world, node))
+    found = run(root) if isinstance(act, App) else unknown_keys.settled(world, node, command, root, run)
+    if elsewhere:
+        text = f"ERROR: Error opening the file: it was written on {elsewhere} and is not on {node}."
+        return replace(found, error=Win32.FILE_NOT_FOUND, status=1, output=text, restored=None)
+    refused = _refused(world, node, act, target) or _unreachable(world, node_for(world, act, command), request)
+    if refused is None and found.error is None and found.edits and found.restored is None:
+        refused = _limits(Registry(root), found.edits)
+    if refused is None and found.restored is not None:
+        refused = _held(world, node, found.restored[0])
+    if refused is None:
+        return found
+    return Outcome(found.edits, refused, 1, f"ERROR: {refused.text}")
+
+
+def _everything(world: World, node: str) -> KeyTree:
+    """HKEY_LOCAL_MACHINE as a file of keys finds it: with the cluster database, where that is loaded."""
+    root = world.machines[node].registry.root
+    loaded = world.database.hive(node).root.at(database.ROOT) if world.cluster.is_up(node) else None
+    return root if loaded is None else root.with_key(database.ROOT, loaded)
+
+
+def _root_of(world: World, node: str, other: Target) -> KeyTree:
+    return node_registries.registry_of(world, other.node or node, other.key).root
+
+
+def _unreachable(world: World, typed: str, request: Any) -> Win32 | None:
+    """Whether a key that the command names is on a machine that does not run, or that this node does not reach."""
+    named = (getattr(request, name, None) for name in KEYS)
+    nodes = [each.node for each in named if each is not None and each.node]
+    gone = any(not world.cluster.nodes[node].system or not world.cluster.connected(typed, node) for node in nodes)
+    return Win32.BAD_NETPATH if gone else None
+
+
+def _refused(world: World, node: str, act: Do | App, target: Any) -> Win32 | None:
+    if not world.cluster.nodes[node].system:
+        return Win32.BAD_NETPATH
+    if world.cluster.nodes[node].frozen:
+        return Win32.TIMEOUT
+    if isinstance(act, App):
+        seen = world.cluster.resources.get(act.resource)
+        if not (seen is not None and seen.process) and (node, act.resource) not in world.by_hand:
+            return Win32.SERVICE_NOT_ACTIVE
+        if seen is not None and seen.hung:
+            return Win32.SERVICE_REQUEST_TIMEOUT
+    if target is not None and database.ROOT.covers(target.key) and not world.cluster.is_up(node):
+        # The hive is not loaded, and nobody creates a direct child of HKEY_LOCAL_MACHINE (fact 96).
+        return Win32.INVALID_PARAMETER
+    in_database = target is not None and database.ROOT.covers(target.key)
+    if in_database and isinstance(act, App) and not world.cluster.reaches_quorum(node):
+        return Win32.CLUSTER_NODE_UNREACHABLE  # a change of the database needs the other members (fact 87)
+    return None
+
+
+def _limits(registry: Registry, edits: tuple[Edit, ...]) -> Win32 | None:
+    """Whether the registry's limits allow the writes: keys on a copy, as what is refused changes nothing."""
+    for edit in edits:
+        try:
+            if edit.change is not events.Change.DELETE:
+                registry.create_key(edit.key)
+            elif edit.name is None and not edit.key.names:
+                return Win32.ACCESS_DENIED  # HKEY_LOCAL_MACHINE itself (assumed, as in Registry.delete_tree)
+            if edit.name is not None and edit.value is not None:
+                check_value(edit.key, edit.name, edit.value)
+        except Win32Error as error:
+            return error.code
+    return None
+
+
+def _held(world: World, node: str, key: KeyPath) -> Win32 | None:
+    """RegRestoreKey fails where the key or one below it is held open (fact 104)."""
+    held = any(key.covers(opened) for _, opened in world.machines[node].registry.open_handles())
+    return Win32.ACCESS_DENIED if held else None
+
+
+def _parameters(world: World, node: str, request: SetParameters) -> Outcome:
+    if request.resource not in world.plan.resources:
+        return Outcome((), Win32.RESOURCE_NOT_FOUND, Win32.RESOURCE_NOT_FOUND, Win32.RESOURCE_NOT_FOUND.text)
+    key = database.parameter_key(world.plan, request.resource, common=request.common)
+    edits = tuple(
+        Edit(events.Change.DELETE if value is None else events.Change.SET, key, name, value)
+        for name, value in request.values
+    )
+    error = no_cluster(world, node)
+    return Outcome(edits, error, error or 0, error.text) if error is not None else Outcome(edits)

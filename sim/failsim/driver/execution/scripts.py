@@ -1,0 +1,204 @@
+"""Scripts in progress: a shell asks for one thing after the other, and is told what came of it.
+
+Each ask is an operation of its own, so that none keeps what the ones before were answered: a script's past is in its
+machine. Whoever runs on a node that loses power is gone.
+
+Assumed:  from one command of a script to the next it takes `PAUSE`.
+"""
+
+from __future__ import annotations
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from failsim.checkpoint.effects import Op
+from failsim.cluster.effects import HandOver, Operation, lapse
+from failsim.commands.requests import RegistryRequest, SetParameters
+from failsim.driver.core.flights import Running
+from failsim.driver.core.running_script import Playing
+from failsim.driver.core.world import Performers, World
+from failsim.driver.execution.cluster_commands import ask as ask_cluster
+from failsim.driver.execution.cmdlet_objects import look
+from failsim.driver.execution.completion import Finish, carry_out
+from failsim.driver.execution.name_resolution import disks
+from failsim.driver.execution.registry_commands import begin_edits
+from failsim.driver.execution.results import Asked
+from failsim.history import events
+from failsim.history.account import Entry, Location, Status
+from failsim.history.expect import Invariant
+from failsim.scenario.model import Do, Script
+from failsim.shells import tracing
+from failsim.shells.accounting import entry_of
+from failsim.shells.environment import Surroundings, names_of
+from failsim.shells.input_validation import assumed
+from failsim.shells.protocol import Answer, Ask, Clock, End, Enter, Look, Note, PassOver, Pause, Say
+from failsim.shells.script_checks import watched
+
+PAUSE = 10_000
+"""Microseconds; so a loop that waits for a state without sleeping does not stand still."""
+
+
+class Begin(Struct, frozen=True):
+    """The step's script begins."""
+
+    index: int
+
+
+class Resume(Struct, frozen=True):
+    """The script goes on with what it was told last; answered with what it asks for."""
+
+    index: int
+
+
+class EnterCommand(Struct, frozen=True):
+    """The command that the script asks for is typed; answered with what it started."""
+
+    index: int
+
+
+class Rest(Struct, frozen=True):
+    """Whoever types the script's commands takes the time for the next."""
+
+    index: int
+
+
+class RunScript(Operation, frozen=True):
+    """One ask of the script of a step, and what comes of it."""
+
+    index: int
+
+    @property
+    def subject(self) -> str:
+        return str(self.index + 1)
+
+    def touches(self, world: World) -> frozenset[str]:
+        """What it goes on to do is known once it has gone on: anything."""
+        return world.everything()
+
+    def run(self) -> Op[None]:
+        asked = yield Resume(self.index)
+        match asked:
+            case End():
+                yield Finish(self.index)
+                return
+            case Pause(length=length):
+                yield from lapse(length)
+            case Enter():
+                started = yield EnterCommand(self.index)
+                assert isinstance(started, Asked)
+                yield from carry_out(started, self.index)
+                yield Rest(self.index)
+        yield from lapse(PAUSE)
+        yield HandOver(RunScript(None, self.index))
+
+
+def _begin(world: World, _: Running, effect: Begin) -> None:
+    act = world.steps[effect.index].act
+    assert isinstance(act, Script)
+    registry = world.machines[act.node].registry.root
+    found = Surroundings(
+        names_of(world.plan),
+        act.node,
+        act.files,
+        registry,
+        code_page=act.code_page,
+        inputs=act.inputs,
+        knows_time=bool(world.plan.starts_at),
+        collected=world.plan.collected,
+    )
+    world.scripts[effect.index] = Playing(watched(act.shell, act.text, found), act.node)
+    for entry in assumed(act.inputs):
+        world.recorder.ledger.note(entry)
+
+
+def _resume(world: World, running: Running, effect: Resume) -> Ask:
+    playing = world.scripts[effect.index]
+    asked: Ask = End(1, f"{playing.node}, where it ran, has lost power")
+    if playing.gone:
+        _interrupted(world, effect.index)
+    else:
+        playing.machine.disks = disks(world)
+        asked = tracing.resume(playing.machine, playing.answer, effect.index, playing.node, world.now)
+    while (answer := _answer_at_once(world, effect.index, asked)) is not None:
+        asked = tracing.resume(playing.machine, answer, effect.index, playing.node, world.now)
+    if not playing.gone:
+        world.files = playing.machine.disks.files
+    playing.ask, playing.answer = asked, Answer()
+    match asked:
+        case Look(command=command, node=node):
+            playing.answer = look(world, node or playing.node, command)
+        case Say(text=text, output=output, status=status):
+            _tell(world, running, effect.index, text, status, output)
+        case PassOver(line=line, text=text, why=why):
+            fields = {"step": effect.index + 1, "line": line, "text": text, "why": why}
+            world.report(running, events.PassedOver, playing.node, **fields)
+            _note(world, effect.index, entry_of(asked))
+        case End(status=status, why=why) if why:
+            act = world.steps[effect.index].act
+            assert isinstance(act, Script)
+            _tell(world, running, effect.index, act.name, status, why)
+    return asked
+
+
+def _interrupted(world: World, index: int) -> None:
+    """A script has gone with its node. That leaves a procedure half done; other scenarios say what they expect."""
+    playing, act = world.scripts[index], world.steps[index].act
+    assert isinstance(act, Script)
+    invariant, where = world.recorder.begin.expect.changes, Location(playing.machine.reached)
+    why = f"{playing.node} loses power while the script runs, so the remaining lines do not run"
+    if invariant is Invariant.UNLESS_REJECTED:  # the failure is a disturbance, and the operator sees it
+        _note(world, index, Entry(Status.NOT_REACHED, where, act.name, why))
+    elif invariant is not None:
+        remedy = "check the script without that fault, or run it on a node that stays up"
+        _note(world, index, Entry(Status.UNRESOLVED, where, act.name, why, remedy))
+
+
+def _answer_at_once(world: World, index: int, asked: Ask) -> Answer | None:
+    """The answer to an ask that takes no time and leaves no event; None for any other."""
+    match asked:
+        case Clock():
+            return Answer(now=world.plan.starts_at + world.now)
+        case Note(entry=entry):
+            _note(world, index, entry)
+            return Answer()
+        case Look(instant=True):
+            return look(world, asked.node or world.scripts[index].node, asked.command)
+    return None
+
+
+def _note(world: World, index: int, entry: Entry) -> None:
+    world.recorder.ledger.note(replace(entry, step=index + 1))
+
+
+def _tell(world: World, running: Running, index: int, text: str, status: int, output: str) -> None:
+    """The script prints something: in the history a command that does."""
+    playing = world.scripts[index]
+    label = world.steps[index].label or playing.label
+    fields = {"text": text, "by": events.OPERATOR, "step": index + 1, "label": label, "error": None}
+    status = int(status)  # one that a shell is unsure of is of a type of its own
+    world.report(running, events.Command, playing.node, status=status, output=output, **fields)
+    world.recorder.ledger.locate(running.because[-1], Location(playing.machine.reached))
+
+
+def _enter(world: World, running: Running, effect: EnterCommand) -> Asked:
+    playing = world.scripts[effect.index]
+    asked = playing.ask
+    assert isinstance(asked, Enter)
+    node = asked.node or playing.node
+    if isinstance(asked.command.request, RegistryRequest | SetParameters):
+        started = begin_edits(world, effect.index, Do((asked.command,), node), asked.command)
+    else:
+        started = ask_cluster(world, effect.index, asked.command, node)
+    running.because = (started.command,)
+    world.recorder.ledger.locate(started.command, asked.location or Location(playing.machine.reached))
+    return started
+
+
+def _rest(world: World, running: Running, effect: Rest) -> object:
+    act = world.steps[effect.index].act
+    assert isinstance(act, Script)
+    length = world.draw(f"pace/step {effect.index + 1}", act.pace)
+    return world.fly(running, effect, length) if act.pace else None
+
+
+PERFORMERS: Performers = {Begin: _begin, Resume: _resume, EnterCommand: _enter, Rest: _rest}

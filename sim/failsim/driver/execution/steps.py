@@ -1,0 +1,252 @@
+"""The steps of a scenario: operators who type, applications that write, faults that strike.
+
+A step is an operation like any other, but no node's: an operator whose node dies reads an error and goes on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from failsim.checkpoint.effects import Op
+from failsim.cluster import database
+from failsim.cluster.conditions import Condition
+from failsim.cluster.effects import HandOver, Operation, sleep
+from failsim.cluster.profile import Span, Window
+from failsim.commands.cluster_names import NAME_IT, is_certainly_this, why_other
+from failsim.commands.requests import (
+    FOREVER,
+    STATE_WAIT,
+    AddCheckpoints,
+    Command,
+    RegistryRequest,
+    SetParameters,
+    Shell,
+)
+from failsim.driver.core.flights import Flight, Running
+from failsim.driver.core.world import Landings, Performers, World
+from failsim.driver.execution.cluster_commands import ask
+from failsim.driver.execution.completion import AwaitUntil, Finish, carry_out
+from failsim.driver.execution.name_resolution import KEYS
+from failsim.driver.execution.registry_commands import begin_edits
+from failsim.driver.execution.results import Asked, node_for, owner_of
+from failsim.driver.execution.scripts import Begin, RunScript
+from failsim.driver.handlers import faults
+from failsim.history import events
+from failsim.history.account import Entry, Location, Status
+from failsim.scenario.model import After, App, At, Do, Fault, Script, Step
+from failsim.shells.environment import names_of
+
+
+class TakeUp(Struct, frozen=True):
+    """Answered with the step when its time has come."""
+
+    index: int
+
+
+class Type(Struct, frozen=True):
+    """A command is typed on a node; answered with what it started: writes, something to wait for, or nothing."""
+
+    index: int
+    command: int
+
+
+class Strike(Struct, frozen=True):
+    """The step's fault strikes; answered with what to wait for."""
+
+    index: int
+
+
+class Relieve(Struct, frozen=True):
+    """The step's fault ends."""
+
+    index: int
+
+
+class Last(Struct, frozen=True):
+    """Answered when the step's fault has lasted its time."""
+
+    index: int
+
+
+class RunStep(Operation, frozen=True):
+    """One step of the scenario, from waiting for its time to its completion (index from 0)."""
+
+    index: int
+
+    @property
+    def subject(self) -> str:
+        return str(self.index + 1)
+
+    def run(self) -> Op[None]:
+        step = yield TakeUp(self.index)
+        assert isinstance(step, Step)
+        match step.act:
+            case Do(commands=commands) | App(commands=commands):
+                for number in range(len(commands)):
+                    if number:
+                        yield from sleep("registry_write", f"step {self.index + 1}")
+                    yield from self.command(number)
+            case Script():
+                yield Begin(self.index)
+                yield HandOver(RunScript(None, self.index))
+            case Fault() as fault:
+                condition = yield Strike(self.index)
+                if condition is not None:
+                    yield AwaitUntil(condition, FOREVER)
+                yield Finish(self.index)
+                if fault.lasts is not None:
+                    yield Last(self.index)
+                    yield Relieve(self.index)
+                return
+        yield Finish(self.index)
+
+    def command(self, number: int) -> Op[None]:
+        """Type one command, make its writes, wait for what it waits for."""
+        asked = yield Type(self.index, number)
+        assert isinstance(asked, Asked)
+        yield from carry_out(asked, self.index)
+
+    def touches(self, world: World) -> frozenset[str]:
+        """A registry command touches its node's registry and the resources whose keys it may be in, wherever they are.
+
+        A command to the cluster touches the cluster and its resources, a fault everything.
+        """
+        act = world.steps[self.index].act
+        if isinstance(act, Do | App) and all(isinstance(each.request, RegistryRequest) for each in act.commands):
+            node = owner_of(world, act.resource) if isinstance(act, App) else act.node or world.plan.nodes[0]
+            named = {other or node for each in act.commands for other in _machines(each)}
+            nodes = {f"registry {each}" for each in (named if named <= set(world.plan.nodes) else world.plan.nodes)}
+            root = world.database.root
+            covering = {f"resource {name}" for name in world.plan.resources if database.listed(world.plan, root, name)}
+            return frozenset(nodes | covering)
+        if isinstance(act, Do) and not any(isinstance(each.request, RegistryRequest) for each in act.commands):
+            return world.everything_at(None)
+        return world.everything()
+
+    def sets_off(self, world: World) -> frozenset[str]:
+        """What the steps touch that follow at the same instant, and the resources that may get a checkpoint later.
+
+        What is written now will then be judged by how those resources were, and by which write was the last one.
+        """
+        found = frozenset(f"resource {name}" for step in world.steps for name in _may_be_given_checkpoints(world, step))
+        after = self.index + 1
+        if after == len(world.steps) or not _follows_at_once(world.steps[after]):
+            return found
+        following = RunStep(None, after)
+        return found | following.touches(world) | following.sets_off(world)
+
+
+def _may_be_given_checkpoints(world: World, step: Step) -> Iterable[str]:
+    """The resources for which the step may add checkpoints."""
+    match step.act:
+        case Do(commands=commands):
+            return [each.request.resource for each in commands if isinstance(each.request, AddCheckpoints)]
+        case Script(text=text) if "check" in text.lower():
+            return world.plan.resources
+    return ()
+
+
+def _follows_at_once(step: Step) -> bool:
+    """Whether it may begin when the one before it ends."""
+    when = step.when
+    return isinstance(when, After) and (when.delay.low if isinstance(when.delay, Window) else when.delay) == 0
+
+
+def _machines(command: Command) -> tuple[str | None, ...]:
+    """The nodes whose registries the command names; None: the one on which it is typed."""
+    named = (getattr(command.request, name, None) for name in KEYS)
+    return tuple(target.node for target in named if target is not None) or (None,)
+
+
+def _take_up(world: World, running: Running, effect: TakeUp) -> object:
+    step = world.steps[effect.index]
+    when = step.when
+    span: Span = when.time if isinstance(when, At) else when.delay
+    length = world.draw(f"step/{effect.index + 1}", span)
+    if isinstance(when, At):
+        length -= world.now
+    return world.fly(running, effect, max(0, length))
+
+
+def _taken_up(world: World, _: Running, flight: Flight) -> Step:
+    effect: TakeUp = flight.effect
+    return world.steps[effect.index]
+
+
+def _type(world: World, running: Running, effect: Type) -> Asked:
+    step = world.steps[effect.index]
+    act = step.act
+    assert isinstance(act, Do | App)
+    command = act.commands[effect.command]
+    why = _other_cluster(world, effect) if command.cluster else ""
+    if why:
+        node, line, number = node_for(world, act, command), step.place.line, effect.index + 1
+        world.recorder.ledger.note(Entry(Status.UNRESOLVED, Location(line), command.text, why, NAME_IT, number))
+        return Asked(world.emit(events.PassedOver, node, step=number, line=line, text=command.text, why=why), node)
+    if isinstance(act, App) or isinstance(command.request, RegistryRequest | SetParameters):
+        asked = begin_edits(world, effect.index, act, command)
+    else:
+        asked = ask(world, effect.index, command, node_for(world, act, command))
+    running.because = (asked.command,)
+    world.recorder.ledger.locate(asked.command, Location(step.place.line))
+    if command.shell is Shell.CLUSTER and asked.wait == STATE_WAIT and not _is_followed(world, effect):
+        return replace(asked, wait=None)
+    return asked
+
+
+def _other_cluster(world: World, effect: Type) -> str:
+    """Why a command is not for the simulated cluster; empty: it is. The first name in any step is taken as its own."""
+    act, names = world.steps[effect.index].act, names_of(world.plan)
+    assert isinstance(act, Do)
+    used = (each.cluster for step in world.steps if isinstance(step.act, Do) for each in step.act.commands)
+    first = next((name for name in used if not is_certainly_this(name, names)), "")
+    return why_other(act.commands[effect.command].cluster, first, names)
+
+
+def _is_followed(world: World, effect: Type) -> bool:
+    """Whether somebody types on when this command has returned; else nobody sees how long it waits by itself."""
+    step, after = world.steps[effect.index], effect.index + 1
+    if isinstance(step.act, Do) and effect.command + 1 < len(step.act.commands):
+        return True
+    return after < len(world.steps) and not isinstance(world.steps[after].when, At)
+
+
+def _strike(world: World, running: Running, effect: Strike) -> Condition | None:
+    fault = world.steps[effect.index].act
+    assert isinstance(fault, Fault)
+    slower = 0 if fault.by is None else world.draw(f"{fault.kind}/step {effect.index + 1}", fault.by)
+    return faults.strike(world, fault, slower)
+
+
+def _last(world: World, running: Running, effect: Last) -> object:
+    fault = world.steps[effect.index].act
+    assert isinstance(fault, Fault)
+    assert fault.lasts is not None
+    return world.fly(running, effect, world.draw(f"for/step {effect.index + 1}", fault.lasts))
+
+
+def _relieve(world: World, _: Running, effect: Relieve) -> None:
+    fault = world.steps[effect.index].act
+    assert isinstance(fault, Fault)
+    faults.relieve(world, fault)
+
+
+def _finish(world: World, _: Running, effect: Finish) -> None:
+    world.done[effect.index] = world.now
+    after = effect.index + 1
+    if after < len(world.steps) and not isinstance(world.steps[after].when, At):
+        world.start(RunStep(None, after), ())
+
+
+PERFORMERS: Performers = {
+    TakeUp: _take_up,
+    Type: _type,
+    Strike: _strike,
+    Last: _last,
+    Relieve: _relieve,
+    Finish: _finish,
+}
+LANDINGS: Landings = {TakeUp: _taken_up}

@@ -1,0 +1,136 @@
+"""Registry commands on keys and values that the scenario does not describe (`failsim.shells.known_keys`).
+
+Data that is written to such a key is judged like any other write, on the assumption that the key exists. A command
+that deletes or copies what is not described is unresolved, because its writes are unknown.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from msgspec.structs import replace
+
+from failsim.cluster import database
+from failsim.commands.requests import (
+    ClearValue,
+    Command,
+    CopyItem,
+    CopyKey,
+    CopyValue,
+    CreateKey,
+    DeleteKey,
+    DeleteValue,
+    DeleteValues,
+    ExportKey,
+    RestoreKey,
+    SaveKey,
+    SetValue,
+)
+from failsim.driver.core.outcomes import Outcome, done
+from failsim.driver.core.world import World
+from failsim.history import events
+from failsim.history.account import Entry, Location, Status
+from failsim.registry import KeyPath, KeyTree, Value, Win32, as_typed, physical
+from failsim.registry.placeholders import NOT_COLLECTED
+from failsim.shells.known_keys import HIDDEN_DATA, Described
+from failsim.shells.protocol import Enter
+
+_UNKNOWN = Value.sz(NOT_COLLECTED)
+
+
+def settled(world: World, node: str, command: Command, root: KeyTree, run: Callable[[KeyTree], Outcome]) -> Outcome:
+    """The command's outcome, with `doubt` set where it touches what is not described. `run`: its outcome on a tree."""
+    found, request = run(root), command.request
+    if found.error is Win32.FILE_NOT_FOUND:
+        unknown = _unknown_input(world, node, command)
+        if unknown is not None:
+            return replace(done(command.shell, ()), doubt=unknown)
+        needed = _needed(command)
+        if needed is not None and root.at(needed) is None and _is_left_out(world, node, needed):
+            # A backup of the key holds a placeholder, so that importing it later is unresolved.
+            exports = isinstance(request, ExportKey | SaveKey)
+            found = run(root.with_value(needed, "", _UNKNOWN) if exports else root.with_key(needed))
+            return found if found.error else replace(found, doubt=_assumed(world, node, needed))
+    if found.error is not None:
+        return found
+    if any(edit.value == _UNKNOWN for edit in found.edits):
+        return replace(
+            found, doubt=(Status.UNRESOLVED, f"the data that this line writes {HIDDEN_DATA}", HIDDEN_DATA.remedy)
+        )
+    left_out = next((key for key in dict.fromkeys(e.key for e in found.edits) if _is_left_out(world, node, key)), None)
+    return found if left_out is None else replace(found, doubt=_assumed(world, node, left_out))
+
+
+def account(world: World, index: int, node: str, command: Command, doubt: tuple[Status, str, str]) -> None:
+    """Enter a command's assumption, or the reason why it is unresolved, in the run's account."""
+    status, why, remedy = doubt
+    location = Location(world.steps[index].place.line)
+    playing = world.scripts.get(index)
+    if playing is not None and isinstance(playing.ask, Enter):
+        location = playing.ask.location or Location(playing.machine.reached)
+    if status is Status.UNRESOLVED:
+        world.emit(events.PassedOver, node, step=index + 1, line=location.main_line, text=command.text, why=why)
+    world.recorder.ledger.note(Entry(status, location, command.text, why, remedy, index + 1))
+
+
+def _needed(command: Command) -> KeyPath | None:
+    """The key that must exist for the command to write anything."""
+    match command.request:
+        case SetValue(target=target) | CopyValue(target=target) | ExportKey(target=target) | SaveKey(target=target):
+            return target.key
+        case CreateKey(target=target) | CopyItem(target=target) if target.key.names:
+            return target.key.parent
+    return None
+
+
+def _unknown_input(world: World, node: str, command: Command) -> tuple[Status, str, str] | None:
+    """Why the command is unresolved, if it deletes, replaces or copies something that is not described."""
+    name: str | None
+    match command.request:
+        case DeleteValue(at, name) | ClearValue(at, name) | CopyValue(source=at, name=name):
+            pass
+        case DeleteKey(at) | DeleteValues(at) | RestoreKey(at) | CopyKey(source=at) | CopyItem(source=at):
+            name = None
+        case _:
+            return None
+    node = at.node or node
+    described, tree = _described(world, node), world.machines[node].registry.root.at(at.key)
+    listed = described.listed.at(at.key)
+    if tree is None:
+        unknown = _is_left_out(world, node, at.key)
+    else:
+        unknown = name is not None and all(each is None or each.value(name) is None for each in (tree, listed))
+        unknown = unknown and described.has_more(at.key) and not _is_modelled(world, described, at.key)
+    if not unknown:
+        return None
+    return (
+        Status.UNRESOLVED,
+        f"the effect of this line {described.reason(at.key, name or '')}",
+        described.remedy(at.key),
+    )
+
+
+def _assumed(world: World, node: str, key: KeyPath) -> tuple[Status, str, str]:
+    described = _described(world, node)
+    why = f"{as_typed(key)} {described.lack}; it is assumed to exist on {node}, without any values"
+    return Status.ASSUMED, why, described.remedy(key)
+
+
+def _is_left_out(world: World, node: str, key: KeyPath) -> bool:
+    if world.recorder.begin.registry[node].at(key) is not None:
+        return False
+    described = _described(world, node)
+    return described.is_left_out(key) and not _is_modelled(world, described, key)
+
+
+def _is_modelled(world: World, described: Described, key: KeyPath) -> bool:
+    """Whether the key is in the cluster database, or in a checkpoint of a hand-written scenario: those are complete."""
+    if database.ROOT.covers(key):
+        return True
+    checkpoints = (top for resource in world.plan.resources.values() for top in resource.checkpoints)
+    return described.collected is None and any(physical(top).covers(key) for top in checkpoints)
+
+
+def _described(world: World, node: str) -> Described:
+    services = tuple(world.plan.service_name(name) for name in world.plan.resources)
+    return Described(world.recorder.begin.registry[node], services, world.plan.collected.get(node))

@@ -1,0 +1,53 @@
+"""The writes that commands and applications make: on a node's registry, or as a change of the cluster database."""
+
+from __future__ import annotations
+
+from failsim.cluster import database
+from failsim.driver.core.databases import Hive, Purpose
+from failsim.driver.core.ground import NodeRegistry
+from failsim.driver.core.outcomes import Edit
+from failsim.driver.core.world import World
+from failsim.driver.handlers import node_registries, updates
+from failsim.driver.handlers.updates import record
+from failsim.history import events
+
+
+def make(world: World, node: str, call: tuple[Edit, ...], command: int, by: str) -> int | None:
+    """Make the writes of one call, record them, and let the watches see it; or send them as a global update, and answer
+    its ticket.
+
+    `by`: an operator, or the process of a resource, which writes to the cluster database through the cluster's own
+    interface (KB 174070).
+    """
+    first = call[0]
+    in_database = database.ROOT.covers(first.key)
+    if in_database and by != events.OPERATOR:
+        return updates.send(world, node, Purpose(command, call), (command,))
+    registry = node_registries.registry_of(world, node, first.key, by)
+    watched = () if in_database else node_registries.watches_of_unread(world, node, first.key)
+    before = registry.root if watched else None
+    if first.gone is not None:
+        registry.delete_tree(first.gone)
+        node_registries.end_watches(world, node, (command,))
+    for edit in call:
+        if edit.gone is None or edit.change is not events.Change.DELETE:
+            _make(registry, edit)
+        write = record(world, node, edit, command, nodes=(node,) if in_database else None)
+    node_registries.touched(world, node, (write,))
+    if watched and registry.root == before:
+        node_registries.repeated(world, node, watched, (write,))
+    return None
+
+
+def _make(registry: NodeRegistry | Hive, edit: Edit) -> None:
+    match edit.change:
+        case events.Change.SET:
+            assert edit.name is not None
+            assert edit.value is not None
+            registry.create_key(edit.key)
+            registry.set_value(edit.key, edit.name, edit.value)
+        case events.Change.CREATE:
+            registry.create_key(edit.key)
+        case events.Change.DELETE:
+            assert edit.name is not None
+            registry.delete_value(edit.key, edit.name)

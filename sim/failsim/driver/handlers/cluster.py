@@ -1,0 +1,169 @@
+"""What the cluster's operations ask of the world: its state, looked at, waited for and changed, and the time of day.
+
+Units:   microseconds.
+"""
+
+from __future__ import annotations
+
+from failsim.cluster import effects, state
+from failsim.cluster.clocks import COUNTED
+from failsim.cluster.group import MoveGroup
+from failsim.cluster.state import Cluster, State
+from failsim.driver.core.flights import IN_FLIGHT, Flight, Running
+from failsim.driver.core.world import Landings, Performers, World
+from failsim.driver.handlers import nodes, polls
+from failsim.history import events
+
+HOUR = 3_600_000_000
+DAY = 24 * HOUR
+
+
+def _look(world: World, _: Running, effect: effects.Look) -> Cluster:
+    return world.cluster
+
+
+def _await(world: World, running: Running, effect: effects.Await) -> object:
+    if effect.condition.holds(world.cluster):
+        return world.cluster
+    return world.park(running, effect, effect.condition)
+
+
+def _awaited(world: World, _: Running, flight: Flight) -> Cluster:
+    return world.cluster
+
+
+def _sleep(world: World, running: Running, effect: effects.Sleep) -> object:
+    length = world.draw(f"{effect.timer}/{effect.subject}", world.plan.timing[effect.timer])
+    if effect.timer in COUNTED:
+        length = world.counted(running.operation.host or effect.subject, length)
+    return world.fly(running, effect, length) if length else None
+
+
+def _await_beat(world: World, running: Running, effect: effects.AwaitBeat) -> object:
+    """Let the operation wait for the beat that finds its condition to hold."""
+    flight = Flight(running, effect)
+    flight.series, flight.condition = (effect.timer, effect.subject), effect.condition
+    flight.matters = effect.condition.holds(world.cluster)
+    world.beats.launch(flight, world.cluster)
+    return IN_FLIGHT
+
+
+def _beat(world: World, _: Running, flight: Flight) -> effects.Passed:
+    return effects.Passed(world.cluster, flight.counting + 1, due=True)
+
+
+def _lapse(world: World, running: Running, effect: effects.Lapse) -> object:
+    length = world.counted(running.operation.host, effect.micros)
+    return world.fly(running, effect, length) if length else None
+
+
+def _await_hour(world: World, running: Running, effect: effects.AwaitHour) -> object:
+    start, end = effect.start * HOUR, effect.end * HOUR
+    local = (world.plan.starts_at + world.plan.clock(effect.node).shows(world.now)) % DAY
+    opened = (local - start) % DAY
+    if opened < ((end - start) % DAY or DAY):  # a window from an hour to the same hour is the whole day (assumed)
+        return None
+    return world.fly(running, effect, world.counted(effect.node, DAY - opened))
+
+
+def _set_state(world: World, running: Running, effect: effects.SetState) -> None:
+    node = world.cluster.owner(effect.resource)
+    world.report(running, events.ResourceState, node, resource=effect.resource, state=effect.state)
+    if world.cluster.state_of(effect.resource) is State.ONLINE:
+        polls.stop_polls(world, effect.resource)
+    world.changed(state.with_resource(world.cluster, effect.resource, state=effect.state))
+    if effect.state is State.ONLINE:
+        polls.poll(world, effect.resource, running.because)
+
+
+def _count_failure(world: World, _: Running, effect: effects.CountFailure) -> Cluster:
+    seen = world.cluster.resources[effect.resource]
+    failed = seen.failed + 1
+    counted = {"failed": failed, "failures": (*seen.failures, failed)}
+    world.changed(state.with_resource(world.cluster, effect.resource, **counted))
+    return world.cluster
+
+
+def _forget_failure(world: World, _: Running, effect: effects.ForgetFailure) -> None:
+    seen = world.cluster.resources.get(effect.resource)
+    if seen is not None:
+        left = tuple(each for each in seen.failures if each != effect.failure)
+        world.changed(state.with_resource(world.cluster, effect.resource, failures=left))
+
+
+def _count_failover(world: World, _: Running, effect: effects.CountFailover) -> Cluster:
+    seen = world.cluster.groups[effect.group]
+    failed_over = seen.failed_over + 1
+    counted = {"failed_over": failed_over, "failovers": (*seen.failovers, failed_over)}
+    world.changed(state.with_group(world.cluster, effect.group, **counted))
+    return world.cluster
+
+
+def _forget_failover(world: World, _: Running, effect: effects.ForgetFailover) -> None:
+    seen = world.cluster.groups.get(effect.group)
+    if seen is not None:
+        left = tuple(each for each in seen.failovers if each != effect.failover)
+        world.changed(state.with_group(world.cluster, effect.group, failovers=left))
+
+
+def _set_owner(world: World, running: Running, effect: effects.SetOwner) -> None:
+    cluster = state.with_group(world.cluster, effect.group, owner=effect.owner, moving=False)
+    if world.cluster.groups[effect.group].owner != effect.owner:
+        world.report(running, events.GroupOwner, effect.owner, group=effect.group, owner=effect.owner)
+        for name in world.plan.groups[effect.group].resources:
+            cluster = state.with_resource(cluster, name, failures=())
+    world.changed(cluster)
+
+
+def _fail_over(world: World, running: Running, effect: effects.FailOver) -> None:
+    world.start(MoveGroup(effect.host, effect.group, effect.target), running.because)
+
+
+def _pick_owner(world: World, _: Running, effect: effects.PickOwner) -> str:
+    return pick_owner(world, effect.group, effect.nodes)
+
+
+def pick_owner(world: World, group: str, nodes: tuple[str, ...]) -> str:
+    """One of the nodes, as chance has it."""
+    return nodes[world.choices.pick(f"owner/{group}", len(nodes))]
+
+
+def _may_bring(world: World, _: Running, effect: effects.MayBring) -> bool:
+    """Documents disagree (fact 158): it does, which undoes more, or it does not."""
+    return world.choices.pick(f"brings-along/{effect.resource}", 2) == 0
+
+
+def _set_moving(world: World, _: Running, effect: effects.SetMoving) -> None:
+    world.changed(state.with_group(world.cluster, effect.group, moving=effect.moving))
+
+
+def _power_up(world: World, _: Running, effect: effects.PowerUp) -> None:
+    world.machines[effect.node].power_up()
+    world.changed(state.with_node(world.cluster, effect.node, system=True))
+
+
+def _stop_service(world: World, running: Running, effect: effects.StopService) -> None:
+    nodes.stop_service(world, effect.node, running.because, known=effect.known)
+
+
+PERFORMERS: Performers = {
+    effects.Look: _look,
+    effects.Await: _await,
+    effects.Sleep: _sleep,
+    effects.AwaitBeat: _await_beat,
+    effects.Lapse: _lapse,
+    effects.AwaitHour: _await_hour,
+    effects.SetState: _set_state,
+    effects.CountFailure: _count_failure,
+    effects.ForgetFailure: _forget_failure,
+    effects.CountFailover: _count_failover,
+    effects.ForgetFailover: _forget_failover,
+    effects.SetOwner: _set_owner,
+    effects.SetMoving: _set_moving,
+    effects.FailOver: _fail_over,
+    effects.PickOwner: _pick_owner,
+    effects.MayBring: _may_bring,
+    effects.PowerUp: _power_up,
+    effects.StopService: _stop_service,
+}
+LANDINGS: Landings = {effects.Await: _awaited, effects.AwaitBeat: _beat}

@@ -1,0 +1,143 @@
+"""Changes of the cluster's setup while it runs, as they reach the world: the state, the database, the history.
+
+The cluster database is what `failsim.cluster.database` says of the plan, so that what a change writes there is what
+differs. Each of those is a write of whoever typed the command; deleting a key is one for each value and key that goes.
+A change is one global update (fact 87): all of it at once, or none.
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from failsim.checkpoint.effects import Checkpoint
+from failsim.cluster import database, quorum_log, reconfiguration
+from failsim.cluster.node import LeaveCluster
+from failsim.cluster.plan import ClusterPlan
+from failsim.cluster.reconfiguration import Change
+from failsim.cluster.state import OFFLINE, Cluster, Group
+from failsim.driver.core.outcomes import Edit
+from failsim.driver.core.world import World
+from failsim.driver.execution.edits import vanishing
+from failsim.history import events
+from failsim.registry import ChangeKind, KeyPath, KeyTree, diff
+
+
+def intended(world: World, change: Change, here: str) -> tuple[Edit, ...]:
+    """What a change would write, whether the cluster accepts it or not."""
+    before, after = world.cluster, change.applied(world.cluster, here)
+    old, new = (database.described(each.plan, reconfiguration.members_of(each)) for each in (before, after))
+    edits: list[Edit] = []
+    gone: list[KeyPath] = []
+    for each in diff(old, new):
+        key = KeyPath((*database.ROOT.names, *each.path))
+        if any(root.covers(key) for root in gone):
+            continue
+        if each.kind is not ChangeKind.DELETED:
+            assert each.name is None or each.after is not None
+            edit = events.Change.CREATE if each.name is None else events.Change.SET
+            edits.append(Edit(edit, key, each.name, each.after))
+        elif each.name is not None:
+            edits.append(Edit(events.Change.DELETE, key, each.name))
+        else:
+            gone.append(key)
+    for key in gone:
+        edits = [edit for edit in edits if not key.covers(edit.key)]
+        tree = world.database.root.at(key)  # it may hold more than the plan says: checkpoints, private properties
+        edits += [] if tree is None else vanishing(key, tree)
+    return tuple(edits)
+
+
+def carry_out(world: World, change: Change, here: str, because: tuple[int, ...]) -> None:
+    """The cluster is as the change makes it."""
+    before = world.cluster
+    after = change.applied(before, here)
+    for name in before.plan.resources:
+        if name not in after.plan.resources:
+            _delete(world, name, because)
+    world.changed(after)
+    _record_new(world, before, because)
+
+
+def follow_up(world: World, change: object, because: tuple[int, ...]) -> None:
+    """What a change leads to once every member has it: an evicted node that runs leaves in order (fact 165)."""
+    if isinstance(change, reconfiguration.EvictNode) and world.cluster.is_up(change.node):
+        world.start(LeaveCluster(change.node, change.node), because)
+
+
+def _record_new(world: World, before: Cluster, because: tuple[int, ...]) -> None:
+    """Record what there is now, and where, that was not."""
+    after = world.cluster
+    for name, planned in after.plan.resources.items():
+        was = before.plan.resources.get(name)
+        if was is None:
+            fields = {"resource": name, "group": planned.group, "type": planned.type, "guid": planned.guid}
+            world.emit(events.ResourceCreated, after.owner(name), because, **fields)
+        elif was.group != planned.group:
+            world.emit(events.ResourceMoved, after.owner(name), because, resource=name, group=planned.group)
+    for group, seen in after.groups.items():
+        if group not in before.groups:
+            world.emit(events.GroupOwner, seen.owner, because, group=group, owner=seen.owner)
+
+
+def adopt(world: World, node: str, because: tuple[int, ...]) -> None:
+    """The node has formed a cluster from its copy of the database, which may be another than was last agreed on.
+
+    What that copy does not say is gone, what it says again is back; images lie as they were left.
+    """
+    databases, before = world.database, world.cluster
+    old, new = databases.root, databases.copies[node].root
+    if old == new:
+        return
+    databases.root = new
+    tree = quorum_log.tree_of(databases.copies[node])
+    plan = database.plan_in(tree, before.plan, databases.known)
+    there = database.nodes_in(tree, plan)
+    gone = [name for name in before.plan.resources if name not in plan.resources]
+    for name in gone:
+        world.kill(lambda operation, name=name: _about(operation) == name)  # type: ignore[misc]
+    world.changed(
+        replace(
+            before,
+            plan=plan,
+            nodes={name: replace(each, evicted=name not in there) for name, each in before.nodes.items()},
+            groups={name: before.groups.get(name, Group(node)) for name in plan.groups},
+            resources={name: before.resources.get(name, OFFLINE) for name in plan.resources},
+        )
+    )
+    _record_checkpoints(world, before.plan, old, new, because)
+    for name in gone:
+        world.emit(events.ResourceDeleted, before.owner(name), because, resource=name)
+    _record_new(world, before, because)
+    _record_checkpoints(world, before.plan, new, old, because, added=True)
+
+
+def _record_checkpoints(
+    world: World, before: ClusterPlan, one: KeyTree, other: KeyTree, because: tuple[int, ...], *, added: bool = False
+) -> None:
+    """The checkpoints that one database lists and the other does not."""
+    kind: type[events.AnyEvent] = events.CheckpointAdded if added else events.CheckpointRemoved
+    plan = world.plan if added else before
+    for name in plan.resources:
+        others = set(database.listed(plan, other, name))
+        for each in database.listed(plan, one, name):
+            if each not in others:
+                fields = {"resource": name, "key": each.key, "number": each.number, "loaded": True}
+                fields |= {} if added else {"image_left": True}
+                world.emit(kind, None, because, **fields)
+
+
+def _delete(world: World, name: str, because: tuple[int, ...]) -> None:
+    """What goes with a resource: its operations, its checkpoints, and their files (fact 8)."""
+    owner = world.cluster.owner(name)
+    world.kill(lambda operation: _about(operation) == name)
+    world.claims = {place: key for place, key in world.claims.items() if place[0] != name}
+    for checkpoint in database.listed(world.cluster.plan, world.database.root, name):
+        left = world.disk.delete(checkpoint, owner) is not None  # the entry in the list goes with the resource's key
+        fields = {"resource": checkpoint.resource, "key": checkpoint.key, "number": checkpoint.number}
+        world.emit(events.CheckpointRemoved, owner, because, **fields, image_left=left)
+    world.emit(events.ResourceDeleted, owner, because, resource=name)
+
+
+def _about(operation: object) -> str | None:
+    checkpoint = getattr(operation, "checkpoint", None)
+    return checkpoint.resource if isinstance(checkpoint, Checkpoint) else getattr(operation, "resource", None)

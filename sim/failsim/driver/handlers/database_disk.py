@@ -1,0 +1,121 @@
+"""What the quorum disk has of the cluster database: a checkpoint, and the log of the updates since.
+
+Updates are logged only while a node is known to be down; a checkpoint is taken where it would say something new.
+
+Holds:    the disk has what the last checkpoint and the log say, and whoever forms a cluster gets that.
+Assumed:  that a checkpoint costs no time; that the interval counts from when the cluster formed.
+Facts:    facts 85, 86.
+"""
+
+from __future__ import annotations
+
+from msgspec import Struct
+
+from failsim.checkpoint.effects import Op
+from failsim.checkpoint.engine import SAVE_FAILED, SOURCE
+from failsim.cluster import quorum_log
+from failsim.cluster.effects import Operation
+from failsim.cluster.global_update import Copy
+from failsim.driver.core.flights import Running
+from failsim.driver.core.ground import UnreachableError
+from failsim.driver.core.world import Performers, World
+from failsim.history import events
+from failsim.registry import Win32
+
+INTERVAL = ("database_checkpoint", "quorum")
+"""The beats at which a checkpoint is due."""
+
+
+def begin(world: World) -> None:
+    """The cluster has formed when time starts: the quorum disk has its database."""
+    owner = world.plan.nodes[0]
+    world.database.disk = world.database.root
+    if world.cluster.counts_votes:
+        return  # every node keeps the database; of a witness disk, only its vote is modelled
+    error = world.disk.checkpoint(world.database.copies[owner], owner)
+    assert error is None, f"the quorum disk refuses the first checkpoint of the database: {error!r}"
+    world.begin_beats(*INTERVAL, owner)
+
+
+def is_logging(world: World) -> bool:
+    """Whether a node is down, and the others know it: only then are updates logged (fact 86)."""
+    cluster = world.cluster
+    missing = [node for node in world.plan.nodes if node not in cluster.view.members]
+    return not cluster.counts_votes and any(not cluster.nodes[node].evicted for node in missing)
+
+
+def goes_on(world: World, copy: Copy) -> bool:
+    """Whether the log, as its owner has written it, leads up to this copy."""
+    log = world.disk.log
+    return log is not None and quorum_log.last(log) == copy.sequence and world.database.disk == copy.root
+
+
+def checkpoint(world: World, trigger: str, because: tuple[int, ...]) -> None:
+    """The owner of the quorum disk takes a checkpoint of its copy, unless that would say nothing new."""
+    owner = world.cluster.quorum_owner
+    if owner is None or world.cluster.counts_votes:
+        return
+    if world.database.underway is not None:
+        world.database.owed = trigger  # it holds no half of an update
+        return
+    log, copy = world.disk.log, world.database.copies[owner]
+    if log is not None and not log.records and goes_on(world, copy):
+        return
+    try:
+        checkpoint_of(world, owner, trigger, because)
+    except UnreachableError:
+        return  # whoever next asks something of that node finds it out
+
+
+def checkpoint_of(world: World, owner: str, trigger: str, because: tuple[int, ...]) -> Win32 | None:
+    """Take it, whatever it says; None, or why the disk refuses."""
+    databases = world.database
+    copy = databases.copies[owner]
+    news = databases.disk != copy.root
+    error = world.disk.checkpoint(copy, owner)
+    if error is None:
+        databases.disk = copy.root
+        if news:
+            world.emit(events.DatabaseSaved, owner, because, trigger=trigger, sequence=copy.sequence)
+    elif news:
+        text = f"The Cluster service could not write the checkpoint of the cluster database: error {error.value}."
+        world.log_event(owner, because, SOURCE, SAVE_FAILED, text)
+    return error
+
+
+class AwaitInterval(Struct, frozen=True):
+    """Answered when the next checkpoint at an interval is due."""
+
+
+class TakeCheckpoint(Struct, frozen=True):
+    """Take a checkpoint; answered whether the quorum disk has the database now, or nobody is there to take one."""
+
+
+class TakeCheckpoints(Operation, frozen=True):
+    """The quorum disk is behind: a checkpoint is taken when its time has come (CheckpointInterval; fact 85).
+
+    As long as the disk has all, a checkpoint would say nothing new, and none is simulated.
+    """
+
+    @property
+    def subject(self) -> str:
+        return "quorum"
+
+    def run(self) -> Op[None]:
+        taken = False
+        while not taken:
+            yield AwaitInterval()
+            taken = yield TakeCheckpoint()
+
+
+def _await_interval(world: World, running: Running, effect: AwaitInterval) -> object:
+    return world.fly(running, effect, world.beats.next_of(INTERVAL) - world.now)
+
+
+def _take_checkpoint(world: World, running: Running, _: TakeCheckpoint) -> bool:
+    checkpoint(world, "interval", running.because)
+    owner = world.cluster.quorum_owner
+    return owner is None or world.database.disk == world.database.copies[owner].root
+
+
+PERFORMERS: Performers = {AwaitInterval: _await_interval, TakeCheckpoint: _take_checkpoint}

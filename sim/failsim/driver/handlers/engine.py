@@ -1,0 +1,156 @@
+"""What the checkpoint engine asks of the world, images apart: lists, registry keys, watches, the log."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Any
+
+from failsim.checkpoint import effects as engine
+from failsim.checkpoint.effects import Checkpoint, Woken
+from failsim.checkpoint.policy import base_key
+from failsim.cluster import database
+from failsim.driver.core.flights import Flight, Running, host_of
+from failsim.driver.core.recorder import error_code
+from failsim.driver.core.world import Landings, Performers, World
+from failsim.driver.handlers import node_registries
+from failsim.history import events
+from failsim.registry import KeyPath, Win32, Win32Error, physical
+
+
+def _list(world: World, running: Running, effect: engine.ListCheckpoints) -> tuple[Checkpoint, ...]:
+    return database.listed(world.plan, world.database.copies[host_of(running)].root, effect.resource)
+
+
+def _claim(world: World, _: Running, effect: engine.Claim) -> Checkpoint | Win32:
+    taken = {each.number: each.key for each in database.listed(world.plan, world.database.root, effect.resource)}
+    taken |= {number: key for (resource, number), key in world.claims.items() if resource == effect.resource}
+    if effect.key in taken.values():
+        return Win32.ALREADY_EXISTS
+    free = next(number for number in range(1, len(taken) + 2) if number not in taken)
+    world.claims[effect.resource, free] = effect.key
+    return Checkpoint(effect.resource, free, effect.key)
+
+
+def _give_up(world: World, _: Running, effect: engine.GiveUp) -> None:
+    world.claims.pop((effect.checkpoint.resource, effect.checkpoint.number), None)
+
+
+def _read_key(world: World, running: Running, effect: engine.ReadKey) -> Any:
+    try:
+        return world.machines[host_of(running)].registry.save_key(physical(effect.key))
+    except Win32Error:
+        return None
+
+
+def _restore_key(world: World, running: Running, effect: engine.RestoreKey) -> Win32 | None:
+    checkpoint, node = effect.checkpoint, host_of(running)
+    registry, key = world.machines[node].registry, physical(checkpoint.key)
+    fields = {"resource": checkpoint.resource, "key": checkpoint.key}
+    try:
+        registry.create_key(key)  # RegCreateKeyEx opens or creates: a node may never have had the key
+        registry.restore_key(key, effect.image.tree)
+    except Win32Error as error:
+        world.report(running, events.RestoreFailed, node, error=error_code(error.code), **fields)
+        return error.code
+    world.report(running, events.Restored, node, version=effect.image.version, **fields)
+    node_registries.end_watches(world, node, running.because)
+    node_registries.touched(world, node, running.because)
+    return None
+
+
+def _restore_impossible(world: World, running: Running, effect: engine.RestoreImpossible) -> None:
+    fields = {"resource": effect.checkpoint.resource, "key": effect.checkpoint.key, "error": error_code(effect.error)}
+    world.report(running, events.RestoreFailed, host_of(running), **fields)
+
+
+def _base_key(world: World, checkpoint: Checkpoint) -> KeyPath:
+    return base_key(world.plan.resources[checkpoint.resource].guid, checkpoint.number, checkpoint.key)
+
+
+def _read_base(world: World, running: Running, effect: engine.ReadBase) -> Any:
+    try:
+        return world.machines[host_of(running)].registry.save_key(_base_key(world, effect.checkpoint))
+    except Win32Error:
+        return None
+
+
+def _keep_base(world: World, running: Running, effect: engine.KeepBase) -> None:
+    node = host_of(running)
+    registry, key = world.machines[node].registry, _base_key(world, effect.checkpoint)
+    with suppress(Win32Error):  # a key so deep that its base would be too deep: there is none, which is safe
+        if effect.tree is not None:
+            registry.create_key(key)
+            registry.restore_key(key, effect.tree)
+        elif registry.root.at(key) is not None:
+            registry.delete_tree(key)
+    node_registries.touched(world, node, running.because)
+
+
+def _watch(world: World, running: Running, effect: engine.Watch) -> None:
+    machine, key = world.machines[host_of(running)], physical(effect.checkpoint.key)
+    if effect.checkpoint not in machine.watches and machine.registry.root.at(key) is not None:
+        machine.watches[effect.checkpoint] = machine.registry.watch(key)
+
+
+def _rearm(world: World, running: Running, effect: engine.Rearm) -> None:
+    node = host_of(running)
+    watch = world.machines[node].watches.get(effect.checkpoint)
+    world.repeats -= {(node, effect.checkpoint)}
+    if watch is not None:
+        try:
+            world.machines[node].registry.rearm(watch)
+        except Win32Error:  # on a real node: somebody else has deleted the key
+            node_registries.end_watch(world, node, effect.checkpoint, running.because)
+
+
+def _unwatch(world: World, running: Running, effect: engine.Unwatch) -> None:
+    node = host_of(running)
+    waiting = (flight.effect.checkpoint for flight in world.clock.flights.under(engine.AwaitRetry))
+    for checkpoint in dict.fromkeys((*world.machines[node].watches, *waiting)):
+        if checkpoint.resource == effect.resource and effect.checkpoint in (None, checkpoint):
+            node_registries.unwatch(world, node, checkpoint)
+
+
+def _signalled(world: World, running: Running, effect: engine.Signalled) -> bool:
+    return node_registries.is_signalled(world, host_of(running), effect.checkpoint)
+
+
+def _await_retry(world: World, running: Running, effect: engine.AwaitRetry) -> object:
+    node = host_of(running)
+    machine = world.machines[node]
+    if effect.checkpoint not in machine.watches:
+        return Woken.CLOSED
+    there = machine.registry.root.at(physical(effect.checkpoint.key)) is not None
+    if there and node_registries.is_signalled(world, node, effect.checkpoint):
+        return Woken.CHANGED
+    subject = f"checkpoint_retry/{effect.checkpoint.resource}/{database.file_number(effect.checkpoint)}"
+    length = world.draw(subject, world.plan.timing["checkpoint_retry"])
+    return world.fly(running, effect, world.counted(running.operation.host, length))
+
+
+def _retry_due(world: World, running: Running, flight: Flight) -> Woken:
+    return Woken.RETRY if flight.answer is None else flight.answer
+
+
+def _log_event(world: World, running: Running, effect: engine.LogEvent) -> None:
+    node = running.operation.host or running.operation.subject
+    world.log_event(node, running.because, effect.source, effect.event_id, effect.text)
+
+
+PERFORMERS: Performers = {
+    engine.ListCheckpoints: _list,
+    engine.Claim: _claim,
+    engine.GiveUp: _give_up,
+    engine.ReadKey: _read_key,
+    engine.RestoreKey: _restore_key,
+    engine.RestoreImpossible: _restore_impossible,
+    engine.ReadBase: _read_base,
+    engine.KeepBase: _keep_base,
+    engine.Watch: _watch,
+    engine.Rearm: _rearm,
+    engine.Unwatch: _unwatch,
+    engine.Signalled: _signalled,
+    engine.AwaitRetry: _await_retry,
+    engine.LogEvent: _log_event,
+}
+LANDINGS: Landings = {engine.AwaitRetry: _retry_due}

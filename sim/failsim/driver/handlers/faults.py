@@ -1,0 +1,247 @@
+"""Faults: what breaks, and what mends it, as changes of the world.
+
+Each is recorded first, so that what follows from it has a cause. A fault that finds nothing to break (a crash of
+a node that is down) is recorded and changes nothing.
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from failsim.cluster import database, quorum_log, state
+from failsim.cluster.conditions import Started
+from failsim.cluster.network import Link
+from failsim.cluster.node import Boot, StartService
+from failsim.cluster.profile import Span, Window
+from failsim.cluster.state import NodeState
+from failsim.driver.core.world import World
+from failsim.driver.handlers import membership, nodes, processes
+from failsim.driver.handlers.node_registries import Flush
+from failsim.history import events
+from failsim.registry import KeyPath, Win32Error
+from failsim.scenario.model import Fault, FaultKind
+from failsim.scenario.times import format_time
+
+OPPOSITE = {
+    FaultKind.CRASH: FaultKind.BOOT,
+    FaultKind.STOP_SERVICE: FaultKind.START_SERVICE,
+    FaultKind.FREEZE: FaultKind.THAW,
+    FaultKind.PARTITION: FaultKind.HEAL,
+    FaultKind.QUORUM_OFFLINE: FaultKind.QUORUM_ONLINE,
+    FaultKind.SHARE_OFFLINE: FaultKind.SHARE_ONLINE,
+    FaultKind.OPEN_KEY: FaultKind.CLOSE_KEY,
+}
+"""What ends a lasting fault; those of the disk that have none here are ended by `relieve`."""
+
+
+def strike(world: World, fault: Fault, by: int = 0) -> Started | None:
+    """Make the fault; what its step has to wait for, if anything. `by`: how much slower, in microseconds."""
+    node = fault.node
+    because = (world.emit(events.Fault, node, fault=fault.kind, parameters=_parameters(fault, by)),)
+    match fault.kind:
+        case FaultKind.CRASH:
+            assert node is not None
+            nodes.crash(world, node, because)
+        case FaultKind.BOOT:
+            assert node is not None
+            if not world.cluster.nodes[node].system:
+                world.start(Boot(node, node), because)
+            return Started(node)
+        case FaultKind.STOP_SERVICE:
+            assert node is not None
+            nodes.stop_service(world, node, because, known=False)
+        case FaultKind.START_SERVICE:
+            assert node is not None
+            start_service(world, node, because)
+            return Started(node)
+        case FaultKind.FAIL:
+            assert fault.resource is not None
+            _fail(world, fault.resource, because)
+        case FaultKind.HANG:
+            assert fault.resource is not None
+            _hang(world, fault.resource, because)
+        case FaultKind.QUORUM_OFFLINE:
+            _quorum_offline(world, because)
+        case FaultKind.SHARE_OFFLINE | FaultKind.SHARE_ONLINE:
+            world.changed(replace(world.cluster, share_gone=fault.kind is FaultKind.SHARE_OFFLINE), because)
+        case FaultKind.QUORUM_WRITE_ERROR | FaultKind.QUORUM_SLOW if world.cluster.counts_votes:
+            pass  # the disk is a witness, and what it has a copy of lies on every node
+        case FaultKind.QUORUM_ONLINE:
+            world.disk.offline = world.disk.refuses = False
+            world.disk.slower = 0
+            world.changed(replace(world.cluster, disk_gone=False, ignores=False))
+        case FaultKind.QUORUM_WRITE_ERROR:
+            world.disk.refuses = True
+        case FaultKind.QUORUM_SLOW:
+            world.disk.slower = by
+        case FaultKind.QUORUM_DAMAGE:
+            assert fault.file is not None
+            _damage(world, fault.file, because)
+        case FaultKind.DISK_LOSS:
+            assert node is not None
+            _lose_disk(world, node, because)
+        case FaultKind.OPEN_KEY | FaultKind.CLOSE_KEY:
+            assert node is not None
+            assert fault.key is not None
+            _hold(world, node, fault.key, opened=fault.kind is FaultKind.OPEN_KEY)
+        case FaultKind.FREEZE:
+            assert node is not None
+            nodes.freeze(world, node, because)
+        case FaultKind.THAW:
+            assert node is not None
+            nodes.thaw(world, node, because)
+        case FaultKind.PARTITION:
+            world.changed(replace(world.cluster, cuts=world.cluster.cuts | _cuts(world, fault)), because)
+        case FaultKind.HEAL:
+            healed = _networks(world, fault)
+            left = frozenset(link for link in world.cluster.cuts if link.network not in healed)
+            world.changed(replace(world.cluster, cuts=left))
+        case FaultKind.NETWORK_LOSS:
+            assert fault.share is not None
+            losses = dict.fromkeys(_networks(world, fault), fault.share)
+            world.changed(replace(world.cluster, losses={**world.cluster.losses, **losses}), because)
+        case FaultKind.NETWORK_DELAY:
+            membership.delay(world, _networks(world, fault), by, because)
+        case FaultKind.IGNORE_RESERVATIONS:
+            world.changed(replace(world.cluster, ignores=True))
+    return None
+
+
+def relieve(world: World, fault: Fault) -> None:
+    """End a fault that was to last for a time."""
+    opposite = OPPOSITE.get(fault.kind)
+    if opposite is not None:
+        strike(world, Fault(opposite, node=fault.node, key=fault.key, network=fault.network))
+        return
+    world.emit(events.Fault, fault.node, fault=fault.kind, parameters={**_parameters(fault, 0), "ended": "yes"})
+    if fault.kind is FaultKind.QUORUM_WRITE_ERROR:
+        world.disk.refuses = False
+    elif fault.kind is FaultKind.QUORUM_SLOW:
+        world.disk.slower = 0
+    elif fault.kind is FaultKind.IGNORE_RESERVATIONS:
+        world.changed(replace(world.cluster, ignores=False))
+    elif fault.kind is FaultKind.NETWORK_LOSS:
+        losses = {name: loss for name, loss in world.cluster.losses.items() if name not in _networks(world, fault)}
+        world.changed(replace(world.cluster, losses=losses))
+
+
+def start_service(world: World, node: str, because: tuple[int, ...]) -> None:
+    """Start the cluster service of a node whose system runs."""
+    seen = world.cluster.nodes[node]
+    if seen.system and seen.state is NodeState.DOWN and not seen.evicted:
+        world.start(StartService(node, node), because)
+
+
+def _fail(world: World, resource: str, because: tuple[int, ...]) -> None:
+    if resource not in world.cluster.resources:
+        return  # it was deleted
+    if world.cluster.resources[resource].process:
+        processes.end_process(world, world.cluster.owner(resource), resource, because, "died")
+
+
+def _hang(world: World, resource: str, because: tuple[int, ...]) -> None:
+    seen = world.cluster.resources.get(resource)
+    if seen is not None and seen.process and not seen.hung:
+        world.machines[world.cluster.owner(resource)].hang_process(resource)
+        world.changed(state.with_resource(world.cluster, resource, hung=True), because)
+
+
+def _quorum_offline(world: World, because: tuple[int, ...]) -> None:
+    if world.cluster.disk_gone:
+        return
+    if world.cluster.counts_votes:
+        world.changed(replace(world.cluster, disk_gone=True), because)
+        return
+    world.disk.offline = True
+    for flight in world.clock.flights:
+        if flight.on_disk:
+            world.clock.abort(flight)
+    world.changed(replace(world.cluster, disk_gone=True), because)
+
+
+def _damage(world: World, file: str, because: tuple[int, ...]) -> None:
+    folder, _, name = file.replace("/", "\\").rpartition("\\")
+    if not folder:
+        damage_database(world, name, because)
+        return
+    number = int(name.split(".")[0])
+    for resource, plan in world.plan.resources.items():
+        if folder.lower() in (resource.lower(), plan.guid.lower()):
+            for checkpoint in database.listed(world.plan, world.database.root, resource):
+                damaged = world.disk.damage(checkpoint) if checkpoint.number == number else None
+                if damaged is not None:
+                    version, left = damaged
+                    fields = {"resource": resource, "key": checkpoint.key, "version": version, "left": left}
+                    world.emit(events.ImageDamaged, None, because, **fields)
+
+
+def damage_database(world: World, name: str, because: tuple[int, ...]) -> None:
+    """The quorum log, or the checkpoint that it goes on from, does not read any more."""
+    log = world.disk.log
+    file = name if log is None or name.lower() == quorum_log.LOG else log.checkpoint
+    if world.disk.damage_database(file):
+        world.database.disk, world.disk.log = None, None
+        world.emit(events.DatabaseDamaged, None, because, file=file)
+
+
+def _lose_disk(world: World, node: str, because: tuple[int, ...]) -> None:
+    nodes.crash(world, node, because)
+    world.kill(lambda operation: isinstance(operation, Flush) and operation.node == node)
+    world.machines[node].lose_disk()
+    world.database.copies[node] = world.database.setup
+    world.emit(events.HiveReverted, node, because, to="setup")
+
+
+def _networks(world: World, fault: Fault) -> tuple[str, ...]:
+    """The networks that the fault is about: the one it names, or all."""
+    return tuple(world.plan.networks) if fault.network is None else (fault.network,)
+
+
+def _cuts(world: World, fault: Fault) -> frozenset[Link]:
+    """The links between nodes on different sides; one way: those over which an earlier side would hear a later one."""
+    sides = fault.between
+    pairs = (
+        (speaker, listener)
+        for here, heard in enumerate(sides)
+        for there, hearing in enumerate(sides)
+        if there < here or (there > here and not fault.one_way)
+        for speaker in heard
+        for listener in hearing
+    )
+    return frozenset(Link(*pair, network) for pair in pairs for network in _networks(world, fault))
+
+
+def _hold(world: World, node: str, key: KeyPath, *, opened: bool) -> None:
+    machine = world.machines[node]
+    if opened and key not in machine.opened:
+        try:
+            machine.opened[key] = machine.registry.open_key(key)
+        except Win32Error:
+            return  # nothing there to hold open
+    elif not opened and key in machine.opened:
+        machine.registry.close_key(machine.opened.pop(key))
+
+
+def parameters(fault: Fault) -> dict[str, str]:
+    """What the scenario says of the fault, by its own names, beside kind and node."""
+    return _parameters(fault, 0) | ({} if fault.by is None else {"by": _stated(fault.by)})
+
+
+def _parameters(fault: Fault, by: int) -> dict[str, str]:
+    """What the fault was told, by the scenario's names; `by` as it was drawn, `for` as it is stated."""
+    named = {
+        "resource": fault.resource,
+        "file": fault.file,
+        "key": None if fault.key is None else fault.key.hklm,
+        "by": format_time(by) if by else None,
+        "between": " | ".join(", ".join(side) for side in fault.between) or None,
+        "one_way": "yes" if fault.one_way else None,
+        "network": fault.network,
+        "share": None if fault.share is None else f"{fault.share.lost} of {fault.share.of}",
+        "for": None if fault.lasts is None else _stated(fault.lasts),
+    }
+    return {name: value for name, value in named.items() if value is not None}
+
+
+def _stated(span: Span) -> str:
+    return f"{format_time(span.low)} to {format_time(span.high)}" if isinstance(span, Window) else format_time(span)

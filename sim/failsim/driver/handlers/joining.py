@@ -1,0 +1,82 @@
+"""The cluster database of a node that joins or forms: whose copy it takes, and what it says where there is none.
+
+Facts:    facts 42, 43, 83, 84, 88; KB 217147.
+"""
+
+from __future__ import annotations
+
+from failsim.checkpoint.engine import SOURCE
+from failsim.cluster import effects
+from failsim.cluster.global_update import Copy
+from failsim.cluster.quorum_log import Unusable
+from failsim.driver.core.flights import Flight, Running
+from failsim.driver.core.world import Landings, Performers, World
+from failsim.driver.handlers import cluster_changes, database_disk
+from failsim.history import events
+
+LOG_CORRUPT = 1019
+CHECKPOINT_GONE = 1016
+LOG_MISSING = 1147
+
+
+def _join(world: World, running: Running, effect: effects.JoinDatabase) -> object:
+    if world.database.underway is not None:
+        return world.park(running, effect)  # who joins has the whole of it, or is told of it
+    cluster = world.cluster
+    members = [node for node in cluster.members() if cluster.connected(effect.node, node)]
+    sponsor = cluster.quorum_owner if cluster.quorum_owner in members else members[0] if members else None
+    if sponsor is not None:
+        _load(world, running, effect.node, sponsor, world.database.copies[sponsor])
+    return None
+
+
+def _joined(world: World, running: Running, flight: Flight) -> object:
+    return _join(world, running, flight.effect)
+
+
+def _form(world: World, running: Running, effect: effects.FormDatabase) -> None:
+    node = effect.nodes[0]
+    if world.cluster.counts_votes:
+        copies = world.database.copies
+        newest = max(effect.nodes, key=lambda each: copies[each].sequence)
+        for each in effect.nodes:
+            _load(world, running, each, newest, copies[newest])
+    else:
+        found = world.disk.recovered(node)
+        if found.copy is None:
+            assert found.unusable is not None
+            _log_unusable(world, running, node, found.unusable)
+        else:
+            _load(world, running, node, None, found.copy)
+    world.database.locker = node
+    cluster_changes.adopt(world, node, running.because)
+    if not world.cluster.counts_votes:
+        database_disk.checkpoint(world, "formed", running.because)
+        world.begin_beats(*database_disk.INTERVAL, node)
+
+
+def _load(world: World, running: Running, node: str, sponsor: str | None, copy: Copy) -> None:
+    before = world.database.copies[node]
+    world.database.copies[node] = copy
+    if before.root != copy.root:
+        world.report(running, events.DatabaseLoaded, node, sponsor=sponsor, sequence=copy.sequence)
+
+
+def _log_unusable(world: World, running: Running, node: str, unusable: Unusable) -> None:
+    """Why the cluster is formed from the node's own CLUSDB (events by facts 42, 43; their texts shortened)."""
+    event_id, text = {
+        Unusable.MISSING: (LOG_MISSING, r"The quorum log file Q:\MSCS\quolog.log could not be found."),
+        Unusable.LOG: (
+            LOG_CORRUPT,
+            r"The log file Q:\MSCS\quolog.log was found to be corrupt. An attempt will be made to reset it.",
+        ),
+        Unusable.CHECKPOINT: (
+            CHECKPOINT_GONE,
+            r"The Cluster service could not obtain a checkpoint of the cluster database for log Q:\MSCS\quolog.log.",
+        ),
+    }[unusable]
+    running.because = (world.log_event(node, running.because, SOURCE, event_id, text),)
+
+
+PERFORMERS: Performers = {effects.JoinDatabase: _join, effects.FormDatabase: _form}
+LANDINGS: Landings = {effects.JoinDatabase: _joined}

@@ -1,0 +1,313 @@
+"""Who hears whom, who is a member, and who holds the quorum disk, as it is asked for and changed by the cluster.
+
+The disk's reservation is kept here: held by one node, others refused, broken by a bus reset (KB 309186; fact 77).
+
+Faults:  networks that are cut, one way or both, lose heartbeats or delay them; a disk that ignores reservations.
+Holds:   at most one view is active, and one node holds the disk, unless it ignores reservations or its owner's renewals
+         come later than a challenger waits; asserted with every view.
+"""
+
+from __future__ import annotations
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from failsim.checkpoint.effects import Op
+from failsim.checkpoint.engine import SOURCE
+from failsim.cluster import conditions, effects, state
+from failsim.cluster.effects import Operation
+from failsim.cluster.membership import RenewReservation, WatchWitness
+from failsim.cluster.network import Link
+from failsim.cluster.profile import Window
+from failsim.cluster.quorum import Quorum, decides
+from failsim.cluster.reservation import Reservation, defend, preempt, register
+from failsim.cluster.state import Cluster, NodeState, State
+from failsim.driver.core.flights import Running
+from failsim.driver.core.world import Performers, World
+from failsim.driver.handlers import updates
+from failsim.driver.handlers.images import SaveOnChange
+from failsim.driver.handlers.node_registries import Flush
+from failsim.history import events
+from failsim.registry import Win32
+
+
+class Arrive(Struct, frozen=True):
+    """What is sent over the network is heard again, if late."""
+
+    network: str
+
+
+class Delay(Operation, frozen=True):
+    """What is sent over the network from now on arrives so many microseconds later.
+
+    Heartbeats that are all late by the same time come as regularly as before: what is noticed is the gap at the start.
+    """
+
+    network: str
+    length: int
+
+    @property
+    def subject(self) -> str:
+        return self.network
+
+    def run(self) -> Op[None]:
+        yield effects.Lapse(self.length)
+        yield Arrive(self.network)
+
+
+def begin(world: World) -> None:
+    """The cluster has formed, and its first node owns the quorum disk: it renews its reservation from now on."""
+    before = world.cluster
+    assert before.quorum_owner is not None
+    world.cluster = world.with_lots_drawn(before)
+    if world.cluster is not before:
+        _report_votes(world, ())
+    _renew(world, before.quorum_owner, ())
+
+
+def settle(world: World, cluster: Cluster, because: tuple[int, ...]) -> int:
+    """The cluster has another view from now on; the event that says so."""
+    votes, before = world.cluster.votes, world.cluster.view.members
+    world.changed(cluster)
+    view = world.cluster.view
+    assert len(world.cluster.active_views()) <= 1 or not is_sound(world.cluster), (
+        f"{' and '.join(map(str, world.cluster.active_views()))} are active at once"
+    )
+    fields = {"epoch": view.epoch, "members": view.members, "owner": view.owner}
+    holders = tuple(node for node in view.members if world.cluster.nodes[node].view == view)
+    told = world.emit(events.View, None, because, nodes=holders, **fields)
+    if view.votes.held != votes.held:
+        _report_votes(world, (told,))
+    if not set(before) <= set(view.members):
+        updates.missed(world, (told,))
+    return told
+
+
+def is_sound(cluster: Cluster) -> bool:
+    """Whether arbitration can be relied on: the disk is as documented, and its owner renews in time."""
+    timing = cluster.plan.timing
+    wait, renewal = timing["arbitration_wait"], timing["reservation_renewal"]
+    shortest = wait.low if isinstance(wait, Window) else wait
+    longest = renewal.high if isinstance(renewal, Window) else renewal
+    return not cluster.ignores and longest < shortest
+
+
+def take_quorum(world: World, node: str, because: tuple[int, ...]) -> bool:
+    """The node, which holds the reservation, owns the disk from now on; whether the disk lets it."""
+    before = world.disk.owner
+    apart = before != node and bool(before) and not world.cluster.counts_votes
+    if apart and world.cluster.is_up(before) and before not in world.late:
+        world.late[before] = (world.disk.tenure, [])
+    world.emit(events.QuorumOwner, node, because, owner=node)
+    world.changed(_with_witness(replace(world.cluster, quorum_owner=node, reserved_by=node), node))
+    _renew(world, node, because)
+    # Where it is only the writing that fails, the node owns the disk all the same, and claims it at its first save.
+    return world.disk.take_over(node) is not Win32.QUORUM_OWNER_ALIVE
+
+
+def may_go_on_without(cluster: Cluster, members: tuple[str, ...]) -> bool:
+    """Whether the members have quorum when one has left in order, which hands its vote over if votes are dynamic."""
+    return not cluster.counts_votes or decides(cluster, cluster.in_touch(members)) is not Quorum.LACKING
+
+
+def _with_witness(cluster: Cluster, node: str) -> Cluster:
+    """The cluster when the node, which owns the core group, has brought the witness online, if it is there."""
+    if not cluster.counts_votes:
+        return cluster
+    held = preempt(register(cluster.reservation, node), node) if cluster.witness_there else None
+    return replace(cluster, reservation=held or cluster.reservation, witness_online=cluster.witness_there)
+
+
+def _renew(world: World, node: str, because: tuple[int, ...]) -> None:
+    world.begin_beats("reservation_renewal", node, node)
+    world.start(RenewReservation(None, node), because)
+    if world.cluster.counts_votes:
+        world.begin_beats("witness_check", node, node)
+        world.start(WatchWitness(None, node), because)
+
+
+def _listen(world: World, _: Running, effect: effects.Listen) -> tuple[Link, ...]:
+    """Whether a heartbeat is lost is a choice for each link, the quiet option first."""
+    cluster = world.cluster
+    lost = {
+        link
+        for link in conditions.loses(cluster, effect.node)
+        for loss in (cluster.losses[link.network],)
+        if world.choices.pick(f"heartbeat-lost/{link.network}/{link.speaker}/{link.listener}", loss.of)
+        >= loss.of - loss.lost
+    }
+    return tuple(sorted({*cluster.silent(effect.node), *lost}))
+
+
+def delay(world: World, networks: tuple[str, ...], by: int, because: tuple[int, ...]) -> None:
+    """Let everything on the networks arrive so much later, also what an earlier delay holds back (assumed)."""
+    world.kill(lambda each: isinstance(each, Delay) and each.network in networks)
+    world.changed(replace(world.cluster, delayed=world.cluster.delayed.union(networks)), because)
+    for network in networks:
+        world.start(Delay(None, network, by), because)
+
+
+def _arrive(world: World, _: Running, effect: Arrive) -> None:
+    world.changed(replace(world.cluster, delayed=world.cluster.delayed - {effect.network}))
+
+
+def _set_stage(world: World, running: Running, effect: effects.SetStage) -> None:
+    if not effect.nodes:
+        return
+    cluster = world.cluster
+    for node in effect.nodes:
+        cluster = state.with_node(cluster, node, stage=effect.stage)
+    world.report(running, events.Regroup, None, stage=effect.stage, nodes=effect.nodes)
+    world.changed(cluster)
+
+
+def _set_view(world: World, running: Running, effect: effects.SetView) -> None:
+    running.because = (settle(world, state.with_view(world.cluster, effect.members), running.because),)
+
+
+def _set_forming(world: World, _: Running, effect: effects.SetForming) -> None:
+    others = tuple(node for node in world.cluster.forming if node != effect.node)
+    world.changed(replace(world.cluster, forming=(*others, effect.node) if effect.forming else others))
+
+
+def _reset_bus(world: World, running: Running, effect: effects.ResetBus) -> None:
+    world.report(running, events.Reservation, effect.node, action="reset")
+    world.changed(replace(world.cluster, reserved_by=None, resets=world.cluster.resets + 1), running.because)
+
+
+def _reserve(world: World, running: Running, effect: effects.Reserve) -> bool:
+    held = world.cluster.reserved_by
+    granted = not world.disk.offline and (world.cluster.ignores or held in (None, effect.node))
+    world.report(running, events.Reservation, effect.node, action="granted" if granted else "refused")
+    if granted:
+        world.changed(replace(world.cluster, reserved_by=effect.node))
+    return granted
+
+
+def _register(world: World, running: Running, effect: effects.Register) -> None:
+    world.report(running, events.Reservation, effect.node, action="registered")
+    held = register(world.cluster.reservation, effect.node)
+    world.changed(replace(world.cluster, reservation=held), running.because)
+
+
+def _preempt(world: World, running: Running, effect: effects.Preempt) -> bool:
+    held = preempt(world.cluster.reservation, effect.node) if world.cluster.witness_there else None
+    world.report(running, events.Reservation, effect.node, action="refused" if held is None else "preempted")
+    if held is not None:
+        world.changed(replace(world.cluster, reservation=held))
+    return held is not None
+
+
+def _defend(world: World, running: Running, effect: effects.Defend) -> bool:
+    held = world.cluster.reservation
+    if held.holder is None:
+        held = Reservation(held.registered | {effect.node}, effect.node)  # the witness is there again
+    if held.holder != effect.node:
+        return False
+    world.report(running, events.Reservation, effect.node, action="defended")
+    world.changed(replace(world.cluster, reservation=defend(held)))
+    return True
+
+
+def _set_waiting(world: World, _: Running, effect: effects.SetWaiting) -> None:
+    world.changed(state.with_node(world.cluster, effect.node, waits=True))
+
+
+def _agree_on_votes(world: World, running: Running, effect: effects.AgreeOnVotes) -> None:
+    cluster = world.cluster
+    members = tuple(node for node in cluster.view.members if node != effect.leaving)
+    world.changed(state.with_votes(cluster, members, agreeing=cluster.in_touch(cluster.view.members)))
+    if world.cluster.votes.held != cluster.votes.held:
+        _report_votes(world, running.because)
+
+
+def _report_votes(world: World, because: tuple[int, ...]) -> None:
+    view = world.cluster.view
+    world.emit(events.Votes, None, because, nodes=in_order(world.cluster), witness=view.votes.witness)
+
+
+def in_order(cluster: Cluster) -> tuple[str, ...]:
+    """The nodes that have a vote, in the plan's order."""
+    return tuple(node for node in cluster.plan.nodes if node in cluster.votes.nodes)
+
+
+def _set_witness(world: World, _: Running, effect: effects.SetWitness) -> None:
+    cluster = replace(world.cluster, witness_online=effect.online)
+    owner = cluster.quorum_owner
+    world.changed(_with_witness(cluster, owner) if effect.online and owner is not None else cluster)
+
+
+def _take_quorum(world: World, running: Running, effect: effects.TakeQuorum) -> bool:
+    return world.cluster.runs(effect.node) and take_quorum(world, effect.node, running.because)
+
+
+def _apart(world: World, running: Running, effect: effects.Apart) -> None:
+    """The node runs what it runs, under its own view; its groups are others' from now on.
+
+    What it was in the middle of is forgotten, but for its saves: they reach a disk that others own (assumed).
+    """
+    node, cluster = effect.node, world.cluster
+    world.kill(lambda each: each.host == node and not isinstance(each, SaveOnChange | Flush))
+    clings = set(cluster.nodes[node].clings)
+    for name, resource in cluster.resources.items():
+        if cluster.owner(name) == node:
+            if resource.process:
+                clings.add(name)
+            cluster = state.with_resource(cluster, name, state=State.OFFLINE, process=False, hung=False, failures=())
+    world.changed(state.with_node(cluster, node, clings=tuple(sorted(clings))), running.because)
+
+
+def _log_on(world: World, running: Running, effect: effects.LogOn) -> None:
+    world.log_event(effect.node, running.because, SOURCE, effect.event_id, effect.text)
+
+
+def _count_departure(world: World, _: Running, effect: effects.CountDeparture) -> Cluster:
+    seen = world.cluster.nodes[effect.node]
+    departed = seen.departed + 1
+    counted = {"departed": departed, "departures": (*seen.departures, departed)}
+    world.changed(state.with_node(world.cluster, effect.node, **counted))
+    return world.cluster
+
+
+def _forget_departure(world: World, _: Running, effect: effects.ForgetDeparture) -> None:
+    left = tuple(each for each in world.cluster.nodes[effect.node].departures if each != effect.departure)
+    world.changed(state.with_node(world.cluster, effect.node, departures=left))
+
+
+def _set_quarantine(world: World, running: Running, effect: effects.SetQuarantine) -> None:
+    world.changed(state.with_node(world.cluster, effect.node, quarantine=effect.departure), running.because)
+
+
+def _set_node(world: World, running: Running, effect: effects.SetNode) -> None:
+    if effect.state is NodeState.JOINING:
+        world.machines[effect.node].start_service()
+    joined = world.cluster.nodes[effect.node].state is NodeState.JOINING and effect.state is not NodeState.DOWN
+    world.report(running, events.NodeState, effect.node, state=effect.state)
+    world.changed(state.with_node(world.cluster, effect.node, state=effect.state, waits=False))
+    if joined:
+        world.changed(state.with_node(world.cluster, effect.node, quarantine=0))  # it has formed a cluster with others
+        world.begin_beats("heartbeat", effect.node, effect.node)
+
+
+PERFORMERS: Performers = {
+    effects.Listen: _listen,
+    effects.SetStage: _set_stage,
+    effects.SetView: _set_view,
+    effects.SetForming: _set_forming,
+    effects.SetNode: _set_node,
+    effects.CountDeparture: _count_departure,
+    effects.ForgetDeparture: _forget_departure,
+    effects.SetQuarantine: _set_quarantine,
+    effects.ResetBus: _reset_bus,
+    effects.Reserve: _reserve,
+    effects.Register: _register,
+    effects.Preempt: _preempt,
+    effects.Defend: _defend,
+    effects.SetWaiting: _set_waiting,
+    effects.AgreeOnVotes: _agree_on_votes,
+    effects.SetWitness: _set_witness,
+    effects.TakeQuorum: _take_quorum,
+    effects.Apart: _apart,
+    effects.LogOn: _log_on,
+    Arrive: _arrive,
+}

@@ -1,0 +1,153 @@
+"""The registries of nodes while they run: who reaches which, and what a change in one sets off.
+
+Holds:   a change marks its registry for the lazy writer, fires the watches that cover it, and is seen at once by the
+         processes that always read.
+"""
+
+from __future__ import annotations
+
+from pathlib import PureWindowsPath
+
+from msgspec import Struct
+
+from failsim.checkpoint import effects as engine
+from failsim.checkpoint.effects import Checkpoint, Woken
+from failsim.cluster import database, effects
+from failsim.cluster.application import Reads
+from failsim.cluster.effects import Operation
+from failsim.commands.arguments import same_file
+from failsim.commands.requests import QUORUM
+from failsim.driver.core.databases import Hive
+from failsim.driver.core.flights import Running
+from failsim.driver.core.ground import NodeRegistry
+from failsim.driver.core.world import Performers, World
+from failsim.driver.handlers import processes
+from failsim.driver.handlers.images import SaveOnChange
+from failsim.history import events
+from failsim.registry import KeyPath, RegFile, physical
+
+
+class Flush(Operation, frozen=True):
+    """The lazy writer of a node's registry: part of its system, not of its cluster service."""
+
+    node: str
+
+    @property
+    def subject(self) -> str:
+        return self.node
+
+    def run(self) -> engine.Op[None]:
+        yield from effects.sleep("registry_flush", self.node)
+        yield FlushHive(self.node)
+
+    def touches(self, world: World) -> frozenset[str]:
+        """The registry that it writes, and nothing else."""
+        return frozenset({f"registry {self.node}"})
+
+
+class FlushHive(Struct, frozen=True):
+    """The node's registry is written to its own disk."""
+
+    node: str
+
+
+def undo_file(world: World, path: str) -> RegFile | None:
+    r"""The undo file that a command names: `Q:\MSCS\RESOURCE\NAME`, RESOURCE a name or GUID.
+
+    Every node reaches it (assumed: in the product the owner of the disk, and the others through its share).
+    """
+    name = PureWindowsPath(path).name.lower()
+    for each, plan in world.plan.resources.items():
+        if same_file(path) in (same_file(f"{QUORUM}\\{folder}\\{name}") for folder in (each, plan.guid)):
+            return world.disk.undo_file(plan.guid, name)
+    return None
+
+
+def registry_of(world: World, node: str, key: KeyPath, by: str = events.OPERATOR) -> NodeRegistry | Hive:
+    """Where a key of a node really is: its own registry, as this writer reaches it, or its copy of the database."""
+    return world.database.hive(node) if database.ROOT.covers(key) else world.machines[node].registry_of(by)
+
+
+def touched(world: World, node: str, because: tuple[int, ...]) -> None:
+    """A node's registry has changed: its watches may have fired, and a flush is due."""
+    machine = world.machines[node]
+    if not machine.dirty and machine.unflushed:
+        machine.dirty = True
+        world.start(Flush(node, node), because)
+    for signal in machine.registry.take_signals():
+        checkpoint = next((each for each, watch in machine.watches.items() if watch == signal), None)
+        assert checkpoint is not None, f"watch {signal} of {node} belongs to no checkpoint"
+        _noticed(world, node, checkpoint, because)
+    for resource, planned in world.plan.resources.items():
+        if planned.needs and planned.reads is Reads.ALWAYS and processes.runs(world, node, resource):
+            processes.read_keys(world, node, resource, because)
+
+
+def watches_of_unread(world: World, node: str, key: KeyPath) -> tuple[Checkpoint, ...]:
+    """The watched checkpoints of a key that began with an image that nobody has read."""
+    unread = {name for name, resource in world.plan.resources.items() if not resource.online}
+    watched = world.machines[node].watches if unread else ()
+    return tuple(each for each in watched if each.resource in unread and physical(each.key).covers(key))
+
+
+def repeated(world: World, node: str, watched: tuple[Checkpoint, ...], because: tuple[int, ...]) -> None:
+    """What was written stood there already, if the image held what is assumed; else it is a change, and saved."""
+    for checkpoint in watched:
+        world.repeats |= {(node, checkpoint)}
+        _noticed(world, node, checkpoint, because)
+
+
+def end_watches(world: World, node: str, because: tuple[int, ...]) -> None:
+    """A key has been deleted, and with it went the watches of what is not there now.
+
+    Made anew, the key is another one: nothing of it is captured until somebody watches again, which the cluster does
+    when the resource comes online or its checkpoint is added (measured: fact 150; what ends it is inferred).
+    """
+    machine = world.machines[node]
+    for checkpoint in tuple(machine.watches):
+        if machine.registry.root.at(physical(checkpoint.key)) is None:
+            end_watch(world, node, checkpoint, because)
+
+
+def is_signalled(world: World, node: str, checkpoint: Checkpoint) -> bool:
+    """Whether the checkpoint's key has changed since its watch was armed."""
+    machine = world.machines[node]
+    watch = machine.watches.get(checkpoint)
+    return watch is not None and ((node, checkpoint) in world.repeats or machine.registry.signalled(watch))
+
+
+def end_watch(world: World, node: str, checkpoint: Checkpoint, because: tuple[int, ...]) -> None:
+    """The key that was watched is no more."""
+    unwatch(world, node, checkpoint)
+    world.emit(events.WatchEnded, node, because, resource=checkpoint.resource, key=checkpoint.key)
+
+
+def unwatch(world: World, node: str, checkpoint: Checkpoint) -> None:
+    """Nobody is told any more of changes below the checkpointed key, and nobody tries again to save it."""
+    machine = world.machines[node]
+    if checkpoint in machine.watches:
+        machine.registry.unwatch(machine.watches.pop(checkpoint))
+    for flight in world.clock.flights.under(engine.AwaitRetry):
+        if flight.running.operation.host == node and flight.effect.checkpoint == checkpoint:
+            world.clock.wake(flight, Woken.CLOSED)
+
+
+def _noticed(world: World, node: str, checkpoint: Checkpoint, because: tuple[int, ...]) -> None:
+    notice = world.emit(events.Notified, node, because, resource=checkpoint.resource, key=checkpoint.key)
+    operation = SaveOnChange(node, checkpoint)
+    number = world.by_operation.get(operation)
+    if number is None:
+        world.start(operation, (notice,))
+        return
+    flight = world.clock.flights.of(number)
+    if flight is not None and isinstance(flight.effect, engine.AwaitRetry):
+        flight.running.because = (notice,)
+        world.clock.wake(flight, Woken.CHANGED)
+
+
+def _flush_hive(world: World, running: Running, effect: FlushHive) -> None:
+    world.machines[effect.node].flush()
+    world.report(running, events.HiveFlushed, effect.node)
+
+
+PERFORMERS: Performers = {FlushHive: _flush_hive}

@@ -1,0 +1,43 @@
+"""The Resource Monitor's polls of a resource that is online: LooksAlive and IsAlive, as series of beats.
+
+Facts:   fact 63 (the intervals of a resource and of its type).
+Units:   microseconds; the cluster's own properties are in milliseconds.
+"""
+
+from __future__ import annotations
+
+from failsim.cluster.properties import NEVER, of_resource
+from failsim.cluster.resource import PollClosely, PollResource
+from failsim.driver.core.world import World
+
+
+def poll(world: World, resource: str, because: tuple[int, ...]) -> None:
+    """The resource is online: its Resource Monitor polls it from now on, in both ways (fact 63)."""
+    if not world.polled:
+        return
+    host = world.cluster.owner(resource)
+    if _begin_polls(world, "looks_alive", resource, "LooksAlivePollInterval"):
+        world.start(PollResource(host, resource), because)
+    if _begin_polls(world, "is_alive", resource, "IsAlivePollInterval"):
+        world.start(PollClosely(host, resource), because)
+
+
+def _begin_polls(world: World, timer: str, resource: str, stated: str) -> bool:
+    """The beats of one kind of poll, at the resource's own interval or its type's; 0: none (assumed)."""
+    milliseconds = of_resource(world.plan, resource, stated)
+    typical = world.draw(f"{timer}/{resource}", world.plan.timing[timer])
+    interval = typical if milliseconds == NEVER else milliseconds * 1000
+    if interval:
+        world.begin_beats(timer, resource, world.cluster.owner(resource), interval)
+    return bool(interval)
+
+
+def stop_all_polls(world: World) -> None:
+    """Nobody polls anything from now on."""
+    world.polled = False
+    world.kill(lambda operation: isinstance(operation, PollResource | PollClosely))
+
+
+def stop_polls(world: World, resource: str) -> None:
+    """Nobody polls the resource any more."""
+    world.kill(lambda operation: isinstance(operation, PollResource | PollClosely), resource)

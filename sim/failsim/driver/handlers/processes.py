@@ -1,0 +1,147 @@
+"""The processes of resources: started and stopped by the cluster or by hand, read their registry, hang and die.
+
+A process reports nothing while it starts or stops: for no longer than PendingTimeout (assumed).
+
+Facts:   fact 64 (PendingTimeout).
+Units:   microseconds.
+"""
+
+from __future__ import annotations
+
+from msgspec import Struct
+
+from failsim.cluster import effects, state
+from failsim.cluster.application import disabled, misfit
+from failsim.cluster.plan import ResourceType
+from failsim.cluster.properties import of_resource
+from failsim.cluster.state import Process
+from failsim.driver.core.flights import Flight, Running, host_of
+from failsim.driver.core.world import Landings, Performers, World
+from failsim.history import events
+
+
+class Overdue(Struct, frozen=True):
+    """A process says nothing while it starts or stops; answered when its PendingTimeout is over."""
+
+    resource: str
+
+
+def runs(world: World, node: str, resource: str) -> bool:
+    """Whether the resource's process runs on the node, for the cluster or started by hand."""
+    seen = world.cluster.resources.get(resource)
+    hosted = seen is not None and seen.process and not seen.hung and world.cluster.owner(resource) == node
+    return hosted or (node, resource) in world.by_hand
+
+
+def read_keys(world: World, node: str, resource: str, because: tuple[int, ...]) -> int | None:
+    """The resource's process reads what it needs of its registry: None, or the event of its death of a misfit."""
+    planned = world.plan.resources.get(resource)
+    if planned is None or not planned.needs:
+        return None
+    found = misfit(planned.needs, world.machines[node].registry.root)
+    return None if found is None else end_process(world, node, resource, because, "died", found)
+
+
+def refuse_disabled(world: World, node: str, resource: str, because: tuple[int, ...]) -> int | None:
+    """The service of a resource is disabled on the node, and does not start: the event that says so, or None."""
+    planned = world.plan.resources.get(resource)
+    if planned is None or planned.type is ResourceType.GENERIC_APPLICATION:
+        return None
+    found = disabled(world.plan.service_name(resource), world.machines[node].registry.root)
+    return None if found is None else end_process(world, node, resource, because, "died", found)
+
+
+def end_process(
+    world: World, node: str, resource: str, because: tuple[int, ...], reason: str, why: events.Misfit | None = None
+) -> int:
+    """The resource's process is gone from the node: the event that says so."""
+    world.machines[node].end_process(resource)
+    ended = world.emit(events.ProcessEnded, node, because, resource=resource, reason=reason, misfit=why)
+    world.by_hand -= {(node, resource)}
+    seen = world.cluster.resources.get(resource)
+    if seen is not None and seen.process and world.cluster.owner(resource) == node:
+        world.changed(state.with_resource(world.cluster, resource, process=False, hung=False), (ended,))
+    return ended
+
+
+def _start_process(world: World, running: Running, effect: effects.StartProcess) -> object:
+    owner = world.cluster.owner(effect.resource)
+    assert owner == host_of(running), f"{effect.resource} starts on {host_of(running)}, its group is owned by {owner}"
+    world.machines[host_of(running)].start_process(effect.resource)
+    world.report(running, events.ProcessStarted, host_of(running), resource=effect.resource)
+    world.changed(state.with_resource(world.cluster, effect.resource, process=True, hung=False))
+    died = refuse_disabled(world, host_of(running), effect.resource, running.because)
+    if died is None:
+        died = read_keys(world, host_of(running), effect.resource, running.because)
+    if died is not None:
+        running.because = (died,)  # found when it should be ready (assumed)
+    return _while_pending(world, running, effect, "resource_online")
+
+
+def _while_pending(
+    world: World, running: Running, effect: effects.StartProcess | effects.StopProcess, timer: str
+) -> object:
+    """Let a process take its time, but for no longer than PendingTimeout: it reports nothing meanwhile (assumed)."""
+    length = world.draw(f"{timer}/{effect.resource}", world.plan.timing[timer])
+    patience = _pending_timeout(world, effect.resource)
+    if length > patience:
+        return world.fly(running, Overdue(effect.resource), patience)
+    return world.fly(running, effect, length)
+
+
+def _pending_timeout(world: World, resource: str) -> int:
+    """PendingTimeout of the resource, or else the plan's (fact 64), in microseconds."""
+    if "PendingTimeout" in world.plan.resources[resource].properties:
+        return of_resource(world.plan, resource, "PendingTimeout") * 1000
+    return world.draw(f"pending_timeout/{resource}", world.plan.timing["pending_timeout"])
+
+
+def _process_started(world: World, running: Running, flight: Flight) -> object:
+    name = flight.effect.resource
+    seen = world.cluster.resources[name]
+    if seen.hung:
+        return _await_overdue(world, running, flight)
+    return Process.READY if seen.process else Process.GONE
+
+
+def _await_overdue(world: World, running: Running, flight: Flight) -> object:
+    """A process that hangs is not where it should be by now: the rest of its PendingTimeout passes."""
+    name = flight.effect.resource
+    return world.fly(running, Overdue(name), max(0, _pending_timeout(world, name) - flight.length))
+
+
+def _overdue(world: World, _: Running, flight: Flight) -> Process:
+    return Process.SILENT if world.cluster.resources[flight.effect.resource].process else Process.GONE
+
+
+def _stop_process(world: World, running: Running, effect: effects.StopProcess) -> object:
+    return _while_pending(world, running, effect, "resource_offline")
+
+
+def _process_stopped(world: World, running: Running, flight: Flight) -> object:
+    name = flight.effect.resource
+    seen = world.cluster.resources[name]
+    if seen.hung:
+        return _await_overdue(world, running, flight)
+    if seen.process:
+        world.machines[host_of(running)].end_process(name)
+        world.report(running, events.ProcessEnded, host_of(running), resource=name, reason="stopped")
+        world.changed(state.with_resource(world.cluster, name, process=False))
+    return Process.GONE
+
+
+def _terminate_process(world: World, running: Running, effect: effects.TerminateProcess) -> None:
+    if world.cluster.resources[effect.resource].process:
+        running.because = (end_process(world, host_of(running), effect.resource, running.because, "terminated"),)
+
+
+PERFORMERS: Performers = {
+    effects.StartProcess: _start_process,
+    effects.StopProcess: _stop_process,
+    effects.TerminateProcess: _terminate_process,
+}
+LANDINGS: Landings = {
+    effects.StartProcess: _process_started,
+    effects.StopProcess: _process_stopped,
+    Overdue: _overdue,
+}

@@ -1,0 +1,51 @@
+"""The audit at the end of a run: the history must account for all there is, or the run is wrong.
+
+Holds:   what the ledger knows by events alone is what stands in every registry, in the newest image of every
+         checkpoint, in every copy of the cluster database, and in what the quorum disk has of that.
+"""
+
+from __future__ import annotations
+
+from failsim.checkpoint.policy import HIVE
+from failsim.cluster import database
+from failsim.driver.core.ground import UnreachableError
+from failsim.driver.core.world import World
+from failsim.driver.handlers import nodes
+
+
+def settle(world: World) -> None:
+    """The run is over: the history must account for all there is, a node that was found gone just now included."""
+    while True:
+        try:
+            check_ledger(world)
+            return
+        except UnreachableError as gone:
+            nodes.lost(world, gone)
+
+
+def check_ledger(world: World) -> None:
+    """The history must account for every registry: what the ledger holds by events alone is what is there."""
+    for node, machine in world.machines.items():
+        assert world.recorder.ledger.nodes[node].tree == machine.registry.root.without_key(HIVE), (
+            f"the history does not explain the registry of {node}"
+        )
+    if world.database.underway is None:
+        _check_databases(world)
+    for (resource, key), image in world.recorder.ledger.newest.items():
+        for checkpoint in database.listed(world.plan, world.database.root, resource):
+            stored = world.disk.newest(checkpoint) if checkpoint.key == key else None
+            assert stored is None or stored == image.tree, (
+                f"the history does not explain the image of {key} for {resource}"
+            )
+
+
+def _check_databases(world: World) -> None:
+    ledger = world.recorder.ledger
+    for node, copy in world.database.copies.items():
+        assert ledger.copies[node].tree == copy.root, f"the history does not explain the cluster database of {node}"
+    disk = world.database.disk
+    assert (None if ledger.quorum is None else ledger.quorum.tree) == disk, (
+        "the history does not explain the cluster database on the quorum disk"
+    )
+    active = [world.database.copies[node].sequence for node in world.cluster.active()]
+    assert len(set(active)) <= 1, f"active nodes have different versions of the cluster database: {active}"

@@ -1,0 +1,1 @@
+"""The model checker, which explores every schedule with symbolic times."""

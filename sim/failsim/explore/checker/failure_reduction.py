@@ -1,0 +1,171 @@
+"""What may still fail: a process, a resource, a node's power. What only such a failure would ask for is forgotten.
+
+Never:    a guess. What is not known to be harmless may end a process.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from failsim.cluster import database, state
+from failsim.cluster.application import disabled, service_key
+from failsim.cluster.effects import StartProcess, StopProcess
+from failsim.cluster.profile import Window
+from failsim.cluster.properties import of_resource
+from failsim.cluster.resource import HandleFailure, LetFailoverLapse, LetFailureLapse, Recover
+from failsim.cluster.state import State
+from failsim.commands.requests import (
+    CopyItem,
+    CopyKey,
+    CopyValue,
+    ImportFile,
+    OnCluster,
+    OnGroup,
+    OnNode,
+    OnResource,
+    ReadEventLog,
+    ReadProperty,
+    RegistryRequest,
+    Request,
+    ResourceVerb,
+    RestoreKey,
+    SetValue,
+)
+from failsim.driver.core.world import World
+from failsim.driver.handlers.node_registries import Flush
+from failsim.registry import physical
+from failsim.scenario.model import App, Do, Fault, FaultKind, Step
+
+HARMLESS = OnGroup | OnNode | OnCluster | ReadEventLog | ReadProperty | RegistryRequest
+"""What is typed and ends no process behind the cluster's back."""
+
+DEADLY = (FaultKind.FAIL, FaultKind.HANG)
+POWER = (FaultKind.CRASH, FaultKind.DISK_LOSS)
+"""Faults that end or hang a process, and those that take a node's power."""
+
+BRINGS_VALUES = ImportFile | RestoreKey | CopyKey | CopyValue | CopyItem
+"""What may write any value, also the one that disables a service."""
+
+
+def may_find_one_dead(world: World) -> bool:
+    """Whether a poll may ever find a process gone, or silent: only what is not asked of the cluster brings that about.
+
+    Those of a node that goes are gone with it, and one that dies while it starts is missed then.
+    """
+    reads = any(each.needs for each in world.plan.resources.values())
+    return one_is_dead(world) or reads or any(_may_end_one(step) for step in _left(world))
+
+
+def one_is_dead(world: World) -> bool:
+    """Whether a poll would find a process gone now, or silent."""
+    for each in world.cluster.resources.values():
+        if (each.hung or not each.process) and each.state is State.ONLINE:
+            return True
+    return False
+
+
+def may_lose_power(world: World) -> frozenset[str | None]:
+    """The nodes that may yet fall back to what they have flushed; nothing but a fault takes the power away."""
+    acts = (step.act for step in _left(world))
+    return frozenset(act.node for act in acts if isinstance(act, Fault) and act.kind in POWER)
+
+
+def forget_flushes(world: World) -> None:
+    """Let no node write its registry to its own disk that will never read it from there. A history lacks that then."""
+    at_risk = may_lose_power(world)
+    for node, machine in world.machines.items():
+        if node not in at_risk:
+            machine.dirty = True  # as if a flush were due: no other one is started
+            world.kill(lambda operation: isinstance(operation, Flush), node)
+
+
+def forget_failures(world: World) -> None:
+    """Where no resource can fail any more, let nobody count how often one did, nor wait until that counts no longer.
+
+    Nothing of it is in a history.
+    """
+    lapses = (LetFailureLapse, LetFailoverLapse)
+    if not any(isinstance(each.operation, lapses) for each in world.running.values()) or _may_fail(world):
+        return
+    world.kill(lambda operation: isinstance(operation, lapses))
+    cluster = world.cluster
+    for name, resource in cluster.resources.items():
+        if resource.failures:
+            cluster = state.with_resource(cluster, name, failures=())
+    for name, group in cluster.groups.items():
+        if group.failovers:
+            cluster = state.with_group(cluster, name, failovers=())
+    world.cluster = cluster  # nobody waits for what has changed
+
+
+def _left(world: World) -> Iterator[Step]:
+    """The steps that are not over."""
+    return (step for index, step in enumerate(world.steps) if index not in world.done)
+
+
+def _may_end_one(step: Step) -> bool:
+    match step.act:
+        case Fault(kind=kind):
+            return kind in DEADLY
+        case Do(commands=commands) | App(commands=commands):
+            return not all(_is_harmless(each.request) for each in commands)
+    return True
+
+
+def _is_harmless(request: Request) -> bool:
+    if isinstance(request, OnResource):
+        return request.verb is not ResourceVerb.FAIL
+    return isinstance(request, HARMLESS)
+
+
+def _may_fail(world: World) -> bool:
+    """Whether a resource may yet fail: its process dies, is silent for too long, or does not start."""
+    return (
+        may_find_one_dead(world)
+        or any(each.hung for each in world.cluster.resources.values())
+        or any(isinstance(each.operation, HandleFailure | Recover) for each in world.running.values())
+        or _may_be_overdue(world)
+        or _may_be_disabled(world)
+    )
+
+
+def _may_be_overdue(world: World) -> bool:
+    """Whether a process may take longer to start or stop than PendingTimeout, or its time is being measured."""
+    timing = world.plan.timing
+    most = max(_ends(timing[name])[1] for name in ("resource_online", "resource_offline"))
+    stated = [
+        of_resource(world.plan, name, "PendingTimeout") * 1000
+        for name, each in world.plan.resources.items()
+        if "PendingTimeout" in each.properties
+    ]
+    under_way = (*world.clock.flights.under(StartProcess), *world.clock.flights.under(StopProcess))
+    pending = {flight.effect.resource for flight in under_way}
+    gone = any(not world.cluster.resources[name].process for name in pending if name in world.cluster.resources)
+    return gone or most > min(_ends(timing["pending_timeout"])[0], *stated, most + 1)
+
+
+def _ends(length: int | Window) -> tuple[int, int]:
+    return (length.low, length.high) if isinstance(length, Window) else (length, length)
+
+
+def _may_be_disabled(world: World) -> bool:
+    """Whether a service may be disabled when it is to start: by its key as it is, an image of it, or a step."""
+    roots = [machine.registry.root for machine in world.machines.values()]
+    lists = [world.database.root, *(copy.root for copy in world.database.copies.values())]
+    kept = (database.listed(world.plan, root, name) for root in lists for name in world.plan.resources)
+    keys = [physical(each.key) for checkpoints in kept for each in checkpoints]
+    for name in world.plan.resources:
+        service = world.plan.service_name(name)
+        key = service_key(service)
+        if any(disabled(service, root) for root in roots) or any(each.covers(key) for each in keys):
+            return True
+    return any(_may_disable(step) for step in _left(world))
+
+
+def _may_disable(step: Step) -> bool:
+    commands = step.act.commands if isinstance(step.act, Do | App) else ()
+    requests = [each.request for each in commands]
+    return any(
+        isinstance(each, BRINGS_VALUES) or (isinstance(each, SetValue) and each.name.lower() == "start")
+        for each in requests
+    )

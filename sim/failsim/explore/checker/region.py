@@ -1,0 +1,262 @@
+"""A region: what all runs of one path of the explorer have in common.
+
+That is the zone of their undecided times, what each drawn length is in it, and which way each other choice went.
+
+Holds:    a region has at least one run in it; `choices` of a solution repeats that run in the simulated world.
+Units:    microseconds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from math import gcd
+
+from msgspec import Struct
+
+from failsim.explore.checker.zone import NEAR, Zone
+
+
+class Drawn(Struct, frozen=True):
+    """A length that was drawn from [low, high] under a name, as the instant at which a wait of that length ends.
+
+    `variable` is that instant; the wait began at `since`: a variable, and a number to add to it. Until it has `begun`
+    it is taken to begin when the length was drawn.
+    """
+
+    name: str
+    variable: int
+    low: int
+    high: int
+    since: tuple[int, int]
+    begun: bool = False
+
+    def length(self, times: Sequence[int]) -> int:
+        """How long the wait is where the variables have these values."""
+        start, later = self.since
+        return times[self.variable] - times[start] - later
+
+
+class Grid(Struct, frozen=True):
+    """A beat among many: the last multiple of `interval` after `base` that is not beyond `x[of] + later`.
+
+    `variable` is the instant of that beat; that it lies on the grid is no difference constraint and kept beside them.
+    """
+
+    variable: int
+    of: int
+    later: int
+    base: int
+    interval: int
+
+    def instant(self, times: Mapping[int, int]) -> int:
+        """When the beat is where the earlier variables have these values."""
+        passed = times[self.of] + self.later - times[self.base]
+        return times[self.base] + passed - passed % self.interval
+
+
+class Region:
+    """The runs of a path: their undecided times, and what else was chosen in them."""
+
+    __slots__ = ("drawn", "grids", "picks", "zone")
+
+    def __init__(self) -> None:
+        self.zone = Zone()
+        self.drawn: dict[int, Drawn] = {}
+        self.grids: dict[int, Grid] = {}
+        self.picks: dict[str, int] = {}
+
+    def copy(self) -> Region:
+        other = Region.__new__(Region)
+        other.zone, other.drawn, other.picks = self.zone.copy(), dict(self.drawn), dict(self.picks)
+        other.grids = dict(self.grids)
+        return other
+
+    def loosened(self, times: Sequence[tuple[int, int]], bounds: Sequence[int]) -> Region:
+        """A region in which only these bounds are known, and the grids of beats that are among these times."""
+        other = Region.__new__(Region)
+        other.zone, other.drawn, other.picks = self.zone.loosened(times, bounds), dict(self.drawn), dict(self.picks)
+        known = {variable for variable, _ in times}
+        other.grids = {each.variable: each for each in self.grids.values() if {each.variable, each.base} <= known}
+        return other
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether no run of the zone has all its beats on their grids."""
+        return bool(self.grids) and (not self.tighten() or self._on_grid() is None)
+
+    def tighten(self) -> bool:
+        """Round the bounds of beats to what their grids allow; False where that leaves nothing.
+
+        No run is lost: a beat is a multiple of its interval after its base, and two beats whose bases are a known time
+        apart are that and a multiple of the greatest common divisor of their intervals apart.
+        """
+        return not self.grids or _tightened(self.zone, list(self.grids.values()))
+
+    def binding(self, asked: set[int]) -> list[Grid]:
+        """The beats whose grids still say something of the variables that are asked for, or are such variables.
+
+        The others are there wherever the variables that are left leave room for a beat off the grid: then nobody has to
+        know where they were.
+        """
+        left = dict(self.grids)
+        for each in tuple(left.values()):
+            bases = {other.base for other in left.values()}
+            if each.variable in asked | bases:
+                continue
+            others = (asked | bases | left.keys()) - {each.variable, each.base}
+            if self._has_room(each, others):
+                del left[each.variable]
+        return list(left.values())
+
+    def _has_room(self, beat: Grid, others: set[int]) -> bool:
+        """Whether the beat finds a place on its grid for all values that the others have in the zone.
+
+        It lies above some bounds and below others. Those that its base gives lie on the grid, so that the beat can be
+        there; between two others there has to be an interval.
+        """
+        rows, variable, base, interval = self.zone.rows, beat.variable, beat.base, beat.interval
+        if rows[variable][base] % interval or rows[base][variable] % interval:
+            return False
+        above = [i for i in others if rows[i][variable] < rows[i][base] + rows[base][variable]]
+        below = [j for j in others if rows[variable][j] < rows[variable][base] + rows[base][j]]
+        return all(rows[variable][j] + rows[i][variable] - rows[i][j] >= interval - 1 for i in above for j in below)
+
+    @property
+    def departures(self) -> int:
+        """In how many things its runs depart from the quiet one, at least."""
+        zone = self.zone
+        late = (
+            each.name
+            for each in self.drawn.values()
+            if not zone.allows(each.variable, each.since[0], each.low + each.since[1])
+        )
+        return things((*self.picks, *late))
+
+    def choices(self, times: Sequence[int]) -> dict[str, int]:
+        """What its run with these times chose, as far as it was not the first option: enough to repeat it."""
+        lengths = {each.name: (each.length(times), each.low) for each in self.drawn.values()}
+        return {**self.picks, **{name: length for name, (length, low) in lengths.items() if length != low}}
+
+    def times(self, choices: Mapping[str, int]) -> list[int] | None:
+        """The times of the run that these choices give; None where that run is not one of the region's."""
+        names = {each.name for each in self.drawn.values()}
+        if {name: option for name, option in choices.items() if name not in names} != self.picks:
+            return None
+        times = {0: 0}
+        for variable in range(1, self.zone.size):
+            self._reckon(variable, choices, times)
+        found = [times[variable] for variable in range(self.zone.size)]
+        return found if self.zone.holds(found) else None
+
+    def _reckon(self, variable: int, choices: Mapping[str, int], times: dict[int, int]) -> None:
+        """Add the variable's value to the times, after those on which it rests."""
+        if variable in times:
+            return
+        grid = self.grids.get(variable)
+        if grid is not None:
+            self._reckon(grid.of, choices, times)
+            self._reckon(grid.base, choices, times)
+            times[variable] = grid.instant(times)
+        else:
+            drawn = self.drawn[variable]
+            start, later = drawn.since
+            self._reckon(start, choices, times)
+            times[variable] = times[start] + later + choices.get(drawn.name, drawn.low)
+
+    def earliest(self) -> list[int]:
+        """The times of a run: the earliest there are, where beats leave them."""
+        zone = self._on_grid()
+        assert zone is not None, "no run of the region has its beats on their grids"
+        return zone.lowest()
+
+    def roundest(self) -> list[int]:
+        """The times of a run whose lengths are quiet wherever they can be, and else round, the first ones first."""
+        zone, grids = self.zone.copy(), list(self.grids.values())
+        for quiet in (True, False):
+            for each in self.drawn.values():
+                start, later = each.since
+                shortest, longest = -zone.bound(start, each.variable) - later, zone.bound(each.variable, start) - later
+                if shortest == longest or (quiet and shortest != each.low):
+                    continue
+                trial = zone.copy() if grids else zone
+                trial.fix(each.variable, start, _roundest(shortest, longest, each.low) + later)
+                if next(_placed(trial, grids), None) is not None:
+                    zone = trial
+        placed = next(_placed(zone, grids), None)
+        assert placed is not None, "no run of the region has its beats on their grids"
+        return placed.lowest()
+
+    def midmost(self) -> list[int]:
+        """The times of a run that is far from the borders of the region, where those of beats leave it."""
+        zone, grids = self.zone.copy(), list(self.grids.values())
+        for variable in self.drawn:
+            trial = zone.copy()
+            trial.fix(variable, 0, (zone.bound(variable, 0) - zone.bound(0, variable)) // 2)
+            if next(_placed(trial, grids), None) is not None:
+                zone = trial
+        return next(_placed(zone, grids)).lowest()
+
+    def placings(self) -> Iterator[Zone]:
+        """The zone with its beats where they can be: once for each way to place them on their grids."""
+        return _placed(self.zone, list(self.grids.values()))
+
+    def _on_grid(self) -> Zone | None:
+        """A zone whose lowest values have the beats on their grids: this one, or one with the first places that fit."""
+        times = self.zone.lowest()
+        if all((times[each.variable] - times[each.base]) % each.interval == 0 for each in self.grids.values()):
+            return self.zone
+        return next(iter(self.placings()), None)
+
+
+def things(names: Iterable[str]) -> int:
+    """In how many things a run departs that makes these choices: a fault and its time are one."""
+    return sum("/at/" not in name for name in names)
+
+
+def _tightened(zone: Zone, grids: Sequence[Grid]) -> bool:
+    """Round the zone's bounds of beats to what their grids allow; False where that leaves nothing."""
+    rounded = True
+    while rounded:
+        rounded = False
+        for place, one in enumerate(grids):
+            pairs: list[tuple[int, int, int]] = [(one.base, 0, one.interval)]
+            for each in grids[:place]:
+                apart = zone.bound(one.base, each.base)
+                if apart == -zone.bound(each.base, one.base):
+                    pairs.append((each.variable, apart, gcd(one.interval, each.interval)))
+            for other, between, step in pairs:
+                for i, j, offset in ((one.variable, other, between), (other, one.variable, -between)):
+                    most = zone.bound(i, j)
+                    if most >= NEAR or not (beyond := (most - offset) % step):
+                        continue
+                    if not zone.allows(i, j, most - beyond):
+                        return False
+                    zone.require(i, j, most - beyond)
+                    rounded = True
+    return True
+
+
+def _placed(zone: Zone, grids: list[Grid]) -> Iterator[Zone]:
+    if not grids:
+        yield zone.copy()
+        return
+    first, *others = grids
+    interval = first.interval
+    low, high = -zone.bound(first.base, first.variable), zone.bound(first.variable, first.base)
+    for passed in range(-(-low // interval) * interval, high + 1, interval):
+        trial = zone.copy()
+        trial.fix(first.variable, first.base, passed)
+        # Where a place leaves none for another beat, that shows here, not after all of theirs were tried.
+        if _tightened(trial, others):
+            yield from _placed(trial, others)
+
+
+ROUND = (60_000_000, 10_000_000, 1_000_000, 500_000, 100_000, 10_000, 1_000, 100, 10, 1)
+"""Steps between times that people like, in microseconds."""
+
+
+def _roundest(low: int, high: int, quiet: int) -> int:
+    """The quiet number if it is in [low, high], else the lowest of the roundest ones."""
+    if low == quiet:
+        return low
+    return next(found for step in ROUND if (found := -(-low // step) * step) <= high)

@@ -1,0 +1,86 @@
+"""The shortest schedules: what was found, with as few departures from the quiet run as each outcome takes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+
+from failsim.explore.checker.search import Leaf
+from failsim.explore.checker.state_merging import Aspect, aspects
+from failsim.explore.checker.strategy import FAILURES, FEW, Runs, Work
+from failsim.explore.checker.tally import Found, Tally, Witness
+from failsim.explore.runs.outcome import Outcome, outcome
+from failsim.judge.verdict import Verdict
+
+
+def shortest(
+    work: Work, runs: Runs, tally: Tally, working: Callable[[], None] | None = lambda: None
+) -> dict[Outcome, Found]:
+    """What was found, with as few departures as each outcome takes.
+
+    Where states are left out that others have come to, and ties that are no other than either order, the run that
+    departs least may be one of them. `working` is called while other schedules are looked through. None: there is no
+    time for that, and only departures that the schedule itself does not need are taken out.
+    """
+    found, fewer = {}, None if working is None else _Fewer(work, working)
+    plain: set[Aspect] = set()  # shown with one departure or none: nothing else that comes to it is shorter
+    for come_to, each in sorted(tally.found.items(), key=lambda each: each[1].witness.rank):
+        witness, shows = each.witness, {*aspects(come_to), *((line,) for line in come_to.failures)}
+        if not plain >= shows and (tally.hasty or fewer is None or witness.departures > each.least):
+            witness = _without_idle(runs, come_to, witness)
+            witness = witness if fewer is None else _shorter(fewer, come_to, witness, each.least)
+        if witness.departures <= 1:
+            plain |= shows
+        found[come_to] = Found(each.schedules, witness, each.least)
+    return found
+
+
+def _without_idle(runs: Runs, come_to: Outcome, witness: Witness) -> Witness:
+    """The schedule without those of its departures that change nothing."""
+    if not witness.history:
+        return witness
+    runs.told(witness)
+    for name in reversed(witness.choices):
+        fewer = {other: option for other, option in witness.choices.items() if other != name}
+        told = runs.made(fewer)
+        if outcome(Verdict(told.history, monitor=told.monitor)) == come_to:
+            witness = Witness.of(fewer, told.history)
+    return witness
+
+
+def _shorter(fewer: _Fewer, come_to: Outcome, witness: Witness, least: int) -> Witness:
+    """The schedule without those of its departures that it can do without at other times.
+
+    Most need nothing but a failure at its moment. One that is needed beside more of the others is needed beside fewer.
+    """
+    failures = [name for name in witness.choices if name.startswith("may/")]
+    if witness.history and 0 < len(failures) < len(witness.choices):
+        witness = fewer.witness(come_to, failures, FAILURES) or witness
+    for name in witness.choices if witness.history else ():
+        if witness.departures <= max(least, 1):
+            break
+        if name in witness.choices:
+            few = FAILURES if name.startswith("order/") else FEW  # mostly the same happens a moment later
+            witness = fewer.witness(come_to, witness.choices.keys() - {name}, few) or witness
+    return witness
+
+
+class _Fewer:
+    """Schedules that depart in few choices, looked through once for all outcomes."""
+
+    def __init__(self, work: Work, working: Callable[[], None]) -> None:
+        self._work, self._working = work, working
+        self._begun: dict[frozenset[str], tuple[Tally, Iterator[Leaf]]] = {}
+
+    def witness(self, come_to: Outcome, names: Iterable[str], few: int) -> Witness | None:
+        """A schedule to the outcome that departs in these choices alone, if it is among the first few."""
+        only = frozenset(names)
+        if only not in self._begun:
+            self._begun[only] = Tally(), self._work.only(only, few)
+        tally, others = self._begun[only]
+        while come_to not in tally.found:
+            self._working()
+            leaf = next(others, None)
+            if leaf is None:
+                return None
+            tally.add(leaf)
+        return tally.found[come_to].witness

@@ -1,0 +1,140 @@
+"""The choices of an explored run: lengths of time stay undecided, alternatives are forks of its path."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from failsim.cluster.state import Cluster
+from failsim.driver.core.choices import Choices
+from failsim.driver.core.flights import Flight
+from failsim.driver.core.world import World
+from failsim.driver.run import RunError
+from failsim.explore.checker.partial_order import to_be_first, undisturbed
+from failsim.explore.checker.path import Known, Path
+from failsim.explore.checker.vote_reduction import votes_may_count
+
+
+class OpenChoices(Choices):
+    """The choices of an explored run: lengths stay undecided, alternatives are forks; what is pinned stays so.
+
+    `alike`: the faults of one entry of `may:` are the same fault, so that it does not matter which of them strike, nor
+    which of them is first. `reduced`: of what comes due at one instant, an order that nobody can tell apart is none.
+    `only`: what is open, if that is not all, by names or by their sites (`order`); everything else is quiet.
+    """
+
+    __slots__ = ("alike", "only", "path", "pinned", "reduced")
+
+    def __init__(
+        self,
+        path: Path,
+        pinned: Mapping[str, int],
+        *,
+        alike: bool,
+        reduced: bool,
+        only: frozenset[str] | None = None,
+    ) -> None:
+        super().__init__()
+        self.path = path
+        self.pinned = pinned
+        self.alike = alike and not pinned and only is None
+        self.reduced = reduced
+        self.only = only
+
+    def copy(self) -> OpenChoices:
+        other = OpenChoices(self.path, self.pinned, alike=self.alike, reduced=self.reduced, only=self.only)
+        other._counts = dict(self._counts)
+        return other
+
+    @property
+    def to_come(self) -> tuple[int, ...]:
+        """For each choice that is named, how many on its subject are still to be made up to it."""
+        if not self.pinned and not self.only:
+            return ()
+        named = (name.rpartition("/") for name in (*self.pinned, *sorted(self.only or ())))
+        return tuple(max(0, int(count) - self._counts.get(of, 0)) for of, _, count in named if count.isdecimal())
+
+    def first(self, subject: str, tied: Sequence[Flight], world: World) -> int:
+        if not self._is_open(f"{subject}/{self._counts.get(subject, 0) + 1}"):
+            self.path.asleep = self.path.asleep and frozenset()
+            return self._picked(subject, len(tied))
+        possible = to_be_first(world, tied) if self.reduced else range(len(tied))
+        if self.path.asleep is None:
+            if len(possible) > 1:
+                self.path.before_fork()
+            return self._picked(subject, len(tied), possible)
+        return self._awake(subject, tied, possible, world)
+
+    def _awake(self, subject: str, tied: Sequence[Flight], possible: Sequence[int], world: World) -> int:
+        """One of those that do not sleep. Raises Known where all do."""
+        names = [(each.running.number, len(each.running.answers)) for each in tied]
+        asleep = {number for number, name in enumerate(names) if name in (self.path.asleep or ())}
+        awake = [number for number in possible if number not in asleep]
+        if not awake:
+            raise Known
+        if len(awake) > 1:
+            self.path.before_fork()
+        taken = self._picked(subject, len(tied), awake)
+        known = sorted(asleep.union(number for number in awake if number < taken))
+        self.path.asleep = frozenset(names[each] for each in undisturbed(world, tied, taken, known))
+        return taken
+
+    def without_vote(self, nodes: Sequence[str], cluster: Cluster, world: World) -> int:
+        counts = not self.reduced or votes_may_count(world, cluster)
+        return self._picked("no-vote", len(nodes), () if counts else (0,))
+
+    def pick(self, subject: str, options: int) -> int:
+        return self._picked(subject, options)
+
+    def _picked(self, subject: str, options: int, possible: Sequence[int] = ()) -> int:
+        """`possible`: those that are worth a way of their own, where that is known; one that is pinned is taken."""
+        if options == 1:
+            return 0
+        name = self._name(subject)
+        picked = self._pinned(name, 0, options - 1)
+        if picked is None and self._follows_alike(subject, name) and before(name) not in self.path.region.picks:
+            picked = 0  # the one before it does not strike
+        if picked is None:
+            picked = self.path.decide([()] * options, possible)
+            if picked:
+                self.path.region.picks[name] = picked
+                self.path.after_fork()
+        return picked
+
+    def between(self, subject: str, low: int, high: int, drawn: int | None = None) -> int:
+        if low == high:
+            return low
+        name = self._name(subject)
+        pinned = self._pinned(name, low, high)
+        # The interpreter adds and compares what it gets, as it would an integer.
+        if pinned is not None:
+            return pinned
+        length = self.path.draw(name, low, high)
+        if self._follows_alike(subject, name):
+            self.path.no_sooner(name, before(name))
+        return length  # type: ignore[return-value]
+
+    def _follows_alike(self, subject: str, name: str) -> bool:
+        return self.alike and subject.startswith("may/") and not name.endswith("/1")
+
+    def _name(self, subject: str) -> str:
+        count = self._counts[subject] = self._counts.get(subject, 0) + 1
+        return f"{subject}/{count}"
+
+    def _is_open(self, name: str) -> bool:
+        among = self.only is None or name in self.only or name.partition("/")[0] in self.only
+        return among and name not in self.pinned
+
+    def _pinned(self, name: str, low: int, high: int) -> int | None:
+        """What the scenario's `choices:` say, as long as that is possible. Raises RunError."""
+        found = self.pinned.get(name)
+        if found is None and not self._is_open(name):
+            return low
+        if found is not None and not low <= found <= high:
+            raise RunError(f"choices: '{name}' must be between {low:,} and {high:,} microseconds, found {found:,}")
+        return found
+
+
+def before(name: str) -> str:
+    """The name of the choice on the same subject before this one."""
+    subject, _, count = name.rpartition("/")
+    return f"{subject}/{int(count) - 1}"

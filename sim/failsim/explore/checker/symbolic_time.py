@@ -1,0 +1,184 @@
+"""Times that are not decided yet: what an explored run has for a clock's reading and for a drawn length.
+
+A `Moment` is a sum of undecided times and a number. The interpreter of effects adds, subtracts and compares it like the
+integer that stands there in a simulated run. Where a comparison could go either way the path is asked; it goes one way,
+notes the others, and from then on its zone knows.
+
+Never:    a number. What asks for one (a text, an index, a remainder of a drawn interval) raises `NotExact`, and so does
+          a comparison that is none of two instants: the answer is then incomplete, with that reason.
+Units:    microseconds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NoReturn
+
+if TYPE_CHECKING:
+    from failsim.explore.checker.path import Path
+    from failsim.explore.checker.region import Region
+
+Terms = dict[int, int]
+"""How often each undecided time is in the sum: an instant as its variable i, the drawn length that ends there as -i."""
+
+Instant = tuple[int, int]
+"""A variable of a zone, and what comes on top."""
+
+
+class NotExact(Exception):  # noqa: N818 - what is wrong is the answer: it is not exact
+    """The run asks something of an undecided time that no difference constraint says; why, for the user."""
+
+
+class Moment:
+    """A sum of undecided times and a number, on one path."""
+
+    __slots__ = ("constant", "path", "terms")
+
+    def __init__(self, path: Path, terms: Terms, constant: int) -> None:
+        self.path = path
+        self.terms = terms
+        self.constant = constant
+
+    def resolved(self, region: Region | None = None) -> tuple[Terms, int]:
+        """The sum of instants alone: each length is how far two of them are apart."""
+        for symbol in self.terms:
+            if symbol < 0:
+                break
+        else:
+            return self.terms, self.constant
+        drawn = (region or self.path.region).drawn
+        terms: Terms = {}
+        constant = self.constant
+        for symbol, times in self.terms.items():
+            _add(terms, abs(symbol), times)
+            if symbol < 0:
+                start, later = drawn[-symbol].since
+                constant -= times * later
+                if start:
+                    _add(terms, start, -times)
+        return terms, constant
+
+    def instant(self) -> Instant:
+        """An instant, as its variable and what comes on top."""
+        terms, constant = self.resolved()
+        for variable, times in terms.items():
+            if times != 1 or len(terms) > 1:
+                raise NotExact("a wait starts at the sum of several variable times")
+            return variable, constant
+        return 0, constant
+
+    def difference(self) -> tuple[int, int, int]:
+        """The sum as `x[i] - x[j] + constant`."""
+        terms, constant = self.resolved()
+        i = j = 0
+        for symbol, times in terms.items():
+            if times == 1 and not i:
+                i = symbol
+            elif times == -1 and not j:
+                j = symbol
+            else:
+                raise NotExact("a comparison depends on the sum of several variable times")
+        return i, j, constant
+
+    def within(self, region: Region, solution: Sequence[int]) -> int:
+        """The number that stands here in this solution of a region's zone."""
+        terms, constant = self.resolved(region)
+        return constant + sum(times * solution[symbol] for symbol, times in terms.items())
+
+    # --- arithmetic ---------------------------------------------------------------------------------------
+
+    def __add__(self, other: int | Moment) -> int | Moment:
+        return self._plus(other, 1)
+
+    __radd__ = __add__
+
+    def __sub__(self, other: int | Moment) -> int | Moment:
+        return self._plus(other, -1)
+
+    def __rsub__(self, other: int) -> int | Moment:
+        return _sum(self.path, {symbol: -times for symbol, times in self.terms.items()}, other - self.constant)
+
+    def __neg__(self) -> int | Moment:
+        return 0 - self
+
+    def _plus(self, other: int | Moment, sign: int) -> int | Moment:
+        if isinstance(other, int):
+            return Moment(self.path, self.terms, self.constant + sign * other)
+        (terms, constant), (others, more) = self.resolved(), other.resolved()
+        terms = dict(terms)
+        for symbol, times in others.items():
+            _add(terms, symbol, sign * times)
+        return _sum(self.path, terms, constant + sign * more)
+
+    def __mod__(self, divisor: int) -> int | Moment:
+        """The remainder: how long ago the last beat was of those that come at this interval."""
+        if not isinstance(divisor, int):
+            raise NotExact("a repeating timer has a variable interval")
+        return self - self.path.multiple(*self.difference(), divisor)
+
+    # --- comparisons --------------------------------------------------------------------------------------
+
+    def __lt__(self, other: int | Moment) -> bool:
+        return _less(self.path, self - other)
+
+    def __gt__(self, other: int | Moment) -> bool:
+        return _less(self.path, other - self)
+
+    def __le__(self, other: int | Moment) -> bool:
+        return not _less(self.path, other - self)
+
+    def __ge__(self, other: int | Moment) -> bool:
+        return not _less(self.path, self - other)
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, int | Moment):
+            return NotImplemented
+        least = self - other
+        return not _less(self.path, least) and not _less(self.path, 0 - least)
+
+    __hash__ = None  # type: ignore[assignment]
+
+    def __bool__(self) -> bool:
+        return self != 0
+
+    # --- what only a number has ---------------------------------------------------------------------------
+
+    def _not_exact(self, *_: object) -> NoReturn:
+        raise NotExact("a variable time is used in a calculation")
+
+    def _no_rate(self, *_: object) -> NoReturn:
+        raise NotExact("a variable time is scaled by a drifting clock or a variable interval")
+
+    __int__ = __index__ = __float__ = __str__ = __format__ = _not_exact
+    __mul__ = __rmul__ = __truediv__ = __floordiv__ = __rtruediv__ = __rfloordiv__ = __rmod__ = _no_rate
+
+    def __repr__(self) -> str:
+        return f"Moment({self.terms}, {self.constant})"
+
+
+def instant(time: int | Moment) -> Instant:
+    """A time as a variable and what comes on top."""
+    return (0, time) if isinstance(time, int) else time.instant()
+
+
+def _less(path: Path, apart: int | Moment) -> bool:
+    """Whether the difference is below zero."""
+    if isinstance(apart, int):
+        return apart < 0
+    i, j, constant = apart.difference()
+    zone = path.region.zone
+    if zone.bound(i, j) + constant < 0 or constant >= zone.bound(j, i):
+        return constant < zone.bound(j, i)
+    return path.decide((((i, j, -constant - 1),), ((j, i, constant),))) == 0
+
+
+def _sum(path: Path, terms: Terms, constant: int) -> int | Moment:
+    return Moment(path, terms, constant) if terms else constant
+
+
+def _add(terms: Terms, symbol: int, times: int) -> None:
+    left = terms.get(symbol, 0) + times
+    if left:
+        terms[symbol] = left
+    else:
+        terms.pop(symbol, None)

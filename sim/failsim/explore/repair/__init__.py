@@ -1,0 +1,1 @@
+"""Fixes for lost writes, each verified by running the changed scenario."""

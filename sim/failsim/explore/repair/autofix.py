@@ -1,0 +1,231 @@
+"""The corrected procedure: the smallest change that makes its edits survive and keeps all its other effects.
+
+`candidates` proposes changes. One is accepted if nothing in `barriers` forbids it, and if its run and its dry run pass
+the rule in `effects`. Changes are made one at a time, each compared with the text before it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from difflib import SequenceMatcher
+from itertools import islice
+
+from msgspec import Struct
+
+from failsim.checkpoint.policy import Policy
+from failsim.explore.repair.barriers import spoiled_layout
+from failsim.explore.repair.equivalence import Run, changes_in, difference, effects_of
+from failsim.explore.repair.fix_candidates import Candidate, Candidates, lost_lines, wiping_lines
+from failsim.explore.repair.rewrites import as_dry_run
+from failsim.explore.repair.trial import Baseline, Trial, baseline
+from failsim.history.fates import Fate
+from failsim.judge.verdict import Verdict
+from failsim.judge.wording import MANY
+from failsim.scenario.model import Scenario, Script
+from failsim.shells.tracing import recording
+from failsim.syntax.yaml_document import ScenarioError
+
+EFFORT = 20_000
+"""The number of events in all trial runs for one procedure, which take about ten seconds."""
+
+STARTS = 12
+"""From this many changes that gain nothing by themselves, a second change is tried."""
+
+DRY_RUN_MARGIN = 5_000_000
+"""How many microseconds a dry run may last beyond the real run's last command."""
+
+Rehearse = Callable[[str], Scenario]
+"""The scenario of a text; raises ScenarioError."""
+
+
+class Correction(Struct, frozen=True):
+    """A procedure after the fix, and its verdict.
+
+    `summary`: the changes, such as "move lines 21-25 above line 19", by the line numbers of the original text. It is
+    empty if the text is unchanged. `refusal`: why no safe fix exists for what is still lost; empty if nothing is.
+    """
+
+    text: str
+    verdict: Verdict
+    summary: tuple[str, ...] = ()
+    refusal: str = ""
+
+
+class _Version(Struct, frozen=True):
+    """A text on the way to the fix. `origins`: for each of its lines, the original line, from 0."""
+
+    run: Run
+    origins: Sequence[int]
+    summary: tuple[str, ...] = ()
+
+    @property
+    def losses(self) -> tuple[int, int]:
+        """Fewer is better. An implicit delete counts first, because nothing else is tried until it is gone."""
+        return len(wiping_lines(self.run)), len({self.origins[at] for at in self.lost})
+
+    @property
+    def lost(self) -> list[int]:
+        return [line for line in lost_lines(self.run.verdict) if line < len(self.origins)]
+
+
+def correction(text: str, rehearse: Rehearse, policy: Policy | None = None) -> Correction:
+    """The smallest safe change to a procedure that makes its registry changes survive."""
+    search = _Search(text, rehearse, policy)
+    best = search.original
+    while best.lost and (better := search.improved(best)) is not None:
+        best = better
+    return Correction(best.run.text, best.run.verdict, best.summary, search.refusal(best))
+
+
+def corrected(text: str, rehearse: Rehearse, policy: Policy | None = None) -> tuple[str, Verdict]:
+    """The text and the verdict of `correction`."""
+    found = correction(text, rehearse, policy)
+    return found.text, found.verdict
+
+
+def shell_of(scenario: Scenario) -> str:
+    """What runs a text: `cmd`, `powershell`, or `prose` where somebody types what it says."""
+    return next((step.act.shell for step in scenario.steps if isinstance(step.act, Script)), "prose")
+
+
+class _Search:
+    """`rejected`: why the changes that would have helped the latest version are unsafe."""
+
+    def __init__(self, text: str, rehearse: Rehearse, policy: Policy | None) -> None:
+        scenario = rehearse(text)
+        self.rehearse, self.shell = rehearse, _shell(scenario, rehearse)
+        with recording() as records:
+            self.base = baseline(scenario, policy=policy)
+        run = Run(text, self.base.verdict, effects_of(scenario, self.base.verdict, records), self.shell != "prose")
+        self.original = _Version(run, range(text.count("\n") + 1))
+        self.seen, self.effort = {text}, EFFORT
+        self.rejected: list[str] = []
+
+    def improved(self, best: _Version) -> _Version | None:
+        """The version that loses least after one change, or else after two; None if none loses less."""
+        starts, self.rejected = [best], []
+        for start in islice(starts, STARTS):
+            least = best
+            for other in self._safe_changes(start):
+                if other is None:
+                    if least is not best and len(start.lost) > MANY:  # where much is lost, take whatever helps
+                        break
+                elif other.losses < least.losses:
+                    least = other
+                    if not other.lost:
+                        break
+                elif start is best and len(other.lost) <= len(best.lost):
+                    starts.append(other)
+            if least is not best:
+                return least
+        return None
+
+    def refusal(self, best: _Version) -> str:
+        """Why what is still lost has no safe fix; empty if nothing is lost."""
+        lost = [write for write in best.run.verdict.writes if not write.survives]
+        if not lost:
+            return ""
+        if wiping_lines(best.run):
+            return "New-Item -Force deletes the contents of the existing key, and a fix would make that permanent"
+        if all(write.fate is Fate.REJECTED for write in lost):
+            unsolved = self.rejected or self.effort <= 0  # a barrier to moving the edit does not explain the failure
+            return "the rejected command must be corrected by hand" if unsolved else "the command fails on every node"
+        if self.effort <= 0:
+            return "the search for a fix reached its limit"
+        if self.rejected:
+            return "; ".join(list(dict.fromkeys(self.rejected))[:2])
+        if any(write.fate is Fate.UNPROTECTED and write.doubt for write in lost):
+            return "the key may be misspelled, so the change is not copied to other nodes"
+        return "moving the edit, running it on another node, and re-adding the checkpoint all still lose the change"
+
+    def _safe_changes(self, start: _Version) -> Iterator[_Version | None]:
+        for candidate in Candidates(start.run, self.shell):
+            if self.effort <= 0:
+                return
+            if candidate is None:
+                yield None
+            elif candidate.text not in self.seen:
+                old, new = start.run.text.split("\n"), candidate.text.split("\n")
+                if barrier := candidate.barrier or spoiled_layout(old, new):
+                    self.rejected.append(barrier)
+                    continue
+                self.seen.add(candidate.text)
+                run = self._run(candidate.text, self.base)
+                if run is None:
+                    continue
+                summary = (*start.summary, _summary(candidate, start.origins))
+                version = _Version(run, [start.origins[at] for at in _origins(old, new, candidate.lines[0])], summary)
+                harm = self._harm(start.run, run, candidate)
+                if not harm:
+                    yield version
+                elif version.losses < start.losses:
+                    self.rejected.insert(0, harm)
+
+    def _run(self, text: str | None, base: Baseline) -> Run | None:
+        self.effort -= len(self.base.verdict.history)
+        if text is None:
+            return None
+        try:
+            scenario = self.rehearse(text)
+        except ScenarioError:
+            return None
+        with recording() as records:
+            verdict = base.trial(scenario).verdict
+        return Run(text, verdict, effects_of(scenario, verdict, records), self.shell != "prose")
+
+    def _harm(self, old: Run, new: Run, candidate: Candidate) -> str:
+        """Why a change is unsafe; empty if it is safe."""
+        trial = Trial(old.verdict, new.verdict)
+        if found := difference(old, new, reads=not candidate.repair):
+            return found
+        if trial.down or trial.wipes or trial.more_refused or trial.more_unresolved:
+            return "a command would fail or could not be analyzed, or a resource would stay offline"
+        if self.shell != "powershell" or candidate.repair:
+            return ""
+        # A dry run stops nothing, so a loop that waits for the stop would go on until the interpreter's limit.
+        until = max((each.at for each in old.effects), default=0) + DRY_RUN_MARGIN
+        bounded = Baseline(self.base.verdict, self.base.taken, self.base.policy, until)
+        before, after = (self._run(as_dry_run(each.text), bounded) for each in (old, new))
+        if before is not None and (after is None or changes_in(after) != changes_in(before)):
+            return "the script would behave differently with -WhatIf"
+        return ""
+
+
+def _shell(scenario: Scenario, rehearse: Rehearse) -> str:
+    """As `shell_of`, but also for a script file that is only a list of commands, and so runs without a shell."""
+    if any(isinstance(step.act, Script) for step in scenario.steps):
+        return shell_of(scenario)
+    try:  # only the file's extension can give both of these to the same shell
+        shells = {shell_of(rehearse(probe)) for probe in ("$probe = 1\n", "set PROBE=1\n")}
+    except ScenarioError:
+        return "prose"
+    return shells.pop() if len(shells) == 1 else "prose"
+
+
+def _origins(old: Sequence[str], new: Sequence[str], changed: int) -> list[int]:
+    """For each new line, the old line that it was; `changed` for a line that was added."""
+    before, after = ([re.sub(r"[\d\s]", "", line) for line in lines] for lines in (old, new))
+    found: dict[int, int] = {}
+    for tag, first, end, start, stop in SequenceMatcher(None, before, after, autojunk=False).get_opcodes():
+        if tag == "equal" or (tag == "replace" and end - first == stop - start):
+            found.update(zip(range(start, stop), range(first, end), strict=True))
+    left = sorted(set(range(len(old))) - set(found.values()))
+    for at, line in enumerate(after):
+        if at not in found:
+            found[at] = next((each for each in left if before[each] == line), changed)
+            left = [each for each in left if each != found[at] or before[each] != line]
+    return [found[at] for at in range(len(new))]
+
+
+def _summary(candidate: Candidate, origins: Sequence[int]) -> str:
+    lines, other = (_numbered([origins[at] + 1 for at in each]) for each in (candidate.lines, candidate.other))
+    return candidate.summary.replace("{lines}", lines).replace("{other}", other)
+
+
+def _numbered(numbers: Sequence[int]) -> str:
+    """`line 3`, `lines 3-5, 8`."""
+    known = sorted(set(numbers))
+    firsts, lasts = ([each for each in known if each + side not in known] for side in (-1, 1))
+    spans = (str(first) if first == last else f"{first}-{last}" for first, last in zip(firsts, lasts, strict=True))
+    return f"line{'s' * (len(known) > 1)} {', '.join(spans)}"

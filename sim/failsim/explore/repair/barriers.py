@@ -1,0 +1,299 @@
+"""The statements that a fix must not touch, whichever way the procedure's conditions turn out.
+
+A trace shows one run. A guard that is not taken, or a backup behind a switch, leaves no effect in it, so these checks
+read the text. In scripts they use an allow-list: any other command is a barrier.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+from functools import cached_property, reduce
+from itertools import pairwise
+from typing import Any
+
+from failsim.commands.cmdlet_specs import ALIASES
+from failsim.explore.repair.equivalence import COMPUTING, Kind, Run
+from failsim.procedure.retarget import named
+from failsim.procedure.rewrite import Procedure
+from failsim.syntax import batch
+from failsim.syntax.powershell.parser import read
+from failsim.tickets.outline import NUMBER, is_marked, within
+
+_STOPS_OR_WAITS = re.compile(
+    r"(?:stop|move|suspend|get)-cluster\w*|\w+-clustercheckpoint|(?:stop|get)-service|start-sleep|cluster|net|sc|timeout"
+    r"|ping|echo|\.(?:to\w+|trim\w*|split|replace|substring|contains|startswith|endswith|format|join|getenumerator"
+    r"|min|max|add(?:seconds|minutes))"
+)
+"""Commands that an edit may move past, besides commands that only compute."""
+
+_EDITS = re.compile(
+    r"(?:set|new|remove|clear|rename|get)-item(?:property(?:value)?)?|(?:copy|move)-itemproperty|get-childitem|test-path"
+    r"|(?:push|pop)-location|reg|regedit|\.(?:[gs]etvalue|delete\w+|createsubkey|open\w+key|close|dispose|shouldprocess)"
+)
+"""Commands that may move as part of an edit."""
+
+_JUMPS = ("throw", "exit", "return", "break", "continue", "goto")
+_LISTS = ("get-clusternode", "get-clustergroup")
+_DECLARES = ("trap", "function", "label")
+
+_PRECAUTION = re.compile(
+    r"\b(?:if|unless|only|confirm\w*|approv\w*|ask|check\w*(?<!checkpoint)|verif\w*|make\s+sure|ensure|go-ahead|abort"
+    r"|back\s?up(?!\w)|export|snapshot|screenshot|write\s+down|(?:x|robo)?copy|copie[sd]|read-host|choice|pause\s*$"
+    r"|throw|goto|wait\s+(?:for|until)\b(?!.*\b(?:offline|stopped|down|moved|online|drained|empty)\b))",
+    re.IGNORECASE | re.MULTILINE,
+)
+"""A guard, confirmation, backup or copy in a ticket."""
+
+_WAITS = re.compile(r"\bwait\b|\bnothing\b", re.IGNORECASE)
+_ASSIGNS = re.compile(
+    r"\$(?:\w+:)?(\w+)(?:[.\[][^\s=]*)?\s*(?:[-+*/]?=|\+\+|--)|\bset\s+(?:/a\s+)?\"?(\w+)[-+]?=", re.I
+)
+_LOOPS = re.compile(r"\$(\w+)\s+in\b", re.IGNORECASE)
+_CLOSES = re.compile(r"\bRemove-PSSession\b|\.(?:Close|Dispose)\(", re.IGNORECASE)
+_LEADING_STEP = re.compile(r"\W*(?:(?:rem|echo|write-\w+)\b\W*)?(?:step|phase|task)\s*#?(\d+)", re.IGNORECASE)
+_ROW = re.compile(r"\s*\|.*\|\s*\Z")
+
+
+def nodes_in(tree: Any) -> Iterator[tuple[Any, ...]]:
+    """Every node of a PowerShell syntax tree: its kind, its offset, and its parts."""
+    if isinstance(tree, tuple) and len(tree) > 1 and isinstance(tree[0], str) and isinstance(tree[1], int):
+        yield tree
+    if isinstance(tree, tuple | list | dict):
+        for part in tree.values() if isinstance(tree, dict) else tree:
+            yield from nodes_in(part)
+
+
+def name_of(command: tuple[Any, ...]) -> str:
+    """The name of a PowerShell command in lower case; `&` if it is computed."""
+    typed = str(command[3][2]).lower() if command[3][0] == "const" else "&"
+    return ALIASES.get(typed, typed).lower().removesuffix(".exe")
+
+
+class Barriers:
+    """The checks for one procedure and its run. Lines count from 0; each check returns a reason, or an empty text."""
+
+    def __init__(self, procedure: Procedure, run: Run) -> None:
+        self.procedure, self.lines, self.run = procedure, procedure.lines, run
+        self.edits = {each.line - 1 for each in run.effects if each.kind is Kind.EDIT}
+
+    def to_move(self, moved: Collection[int], passed: Collection[int]) -> str:
+        """Why the `moved` lines cannot go above the `passed` ones."""
+        unresolved = {each.location.main_line - 1 for each in self.run.verdict.unresolved}
+        blocking = [line for line in passed if line in unresolved]
+        if self.procedure.prose:
+            blocking += self._precautions(passed)
+        else:
+            blocking += [line for line in passed if not self._only(line, _STOPS_OR_WAITS, ())]
+            blocking += [line for line in moved if not self._only(line, _EDITS, (*_JUMPS, "echo", "start", "pause"))]
+        for setting, using in ((passed, moved), (moved, passed)):
+            blocking += [line for line in setting if self._is_used(_assigned(self.lines[line]), using)]
+        return f"the edit must stay below '{self.lines[min(blocking)].strip()}'" if blocking else ""
+
+    def to_rename(self, changed: Collection[int], *, follow: bool = True) -> str:
+        """Why a node's name cannot be changed in these lines: something other than an edit may depend on it.
+
+        `follow` False: the lines run on another node, but the variables that they set stay as they are.
+        """
+        if self.procedure.prose:
+            others = [line for start in changed for line in self._untraced_below(start)]
+        else:
+            idle = {each.location.main_line - 1 for each in self.run.verdict.not_reached}
+            others = [
+                line
+                for line in self._dependent(changed, follow=follow)
+                if line in idle or not self._only(line, _EDITS, (*_JUMPS, *_LISTS))
+            ]
+        return f"changing the node would also affect '{self.lines[min(others)].strip()}'" if others else ""
+
+    def to_reorder(self, line: int) -> str:
+        """Why the commands that share a line cannot change places."""
+        text = self.lines[line]
+        allowed = re.compile(rf"{_STOPS_OR_WAITS.pattern}|{_EDITS.pattern}|start-cluster\w+|cluster /on\w*")
+        unsafe = "&&" in text or _assigned(text) or _PRECAUTION.search(text) or not self._only(line, allowed, ())
+        return f"the edit depends on the commands before it in '{text.strip()}'" if unsafe else ""
+
+    def is_nested(self, line: int) -> bool:
+        """Whether a line of a batch file is inside parentheses."""
+        bare = re.sub(r'"[^"\n]*"|\^.|(?im:^\s*(?:rem\b|::).*)', "", "\n".join(self.lines[:line]))
+        return reduce(lambda depth, sign: max(0, depth + (sign == "(") - (sign == ")")), bare, 0) > 0
+
+    @staticmethod
+    def runs_through(lines: Sequence[str]) -> bool:
+        """Whether these batch lines are whole commands that always reach their end and do not read ERRORLEVEL."""
+        bare = re.sub(r'"[^"\n]*"', "", "\n".join(lines))
+        leaves = any(name in (*_JUMPS, "end", "label", "?") or name[0] == ":" for _, name in _batch_commands(lines))
+        return not leaves and bare.count("(") == bare.count(")") and "errorlevel" not in "".join(lines).lower()
+
+    def jumps(self, line: int) -> bool:
+        """Whether a line of a batch file may leave the routine or the file."""
+        return any(name in (*_JUMPS, "end", "label") for name in self._commands.get(line, ()))
+
+    # --- tickets
+
+    @cached_property
+    def _traced(self) -> set[int]:
+        return {each.line - 1 for each in self.run.effects}
+
+    def _is_unknown_step(self, line: int) -> bool:
+        """Whether a step begins here in which failsim has seen no effect, such as "Storage switches the LUN"."""
+        parts = within(self.procedure.root, line)
+        step = next((part for part in parts if part.first == line), None)
+        if step is None or not is_marked(self.lines[line]) or _WAITS.search(self.lines[line]):
+            return False
+        return not any(step.has(each) for each in self._traced)
+
+    def _precautions(self, passed: Collection[int]) -> list[int]:
+        return [line for line in passed if _PRECAUTION.search(self.lines[line]) or self._is_unknown_step(line)]
+
+    def _untraced_below(self, start: int) -> Iterator[int]:
+        """The steps without a known effect that take their node from a line."""
+        for line in range(start + 1, len(self.lines)):
+            if named(self.lines[line], self.run.verdict.begin.nodes):
+                return
+            if self._is_unknown_step(line):
+                yield line
+
+    # --- scripts
+
+    def _is_used(self, names: Collection[str], lines: Collection[int]) -> bool:
+        if any(name.endswith(("preference", "parametervalues")) for name in names):
+            return True
+        used = re.compile(rf"[$@%!{{](?:\w+:)?(?:{'|'.join(sorted(names))})\b", re.IGNORECASE)
+        return bool(names) and any(used.search(self.lines[line]) for line in self._with_routines(lines))
+
+    def _dependent(self, changed: Collection[int], *, follow: bool) -> set[int]:
+        """The statements of these lines, and those that use a variable which they set."""
+        found: set[int] = set()
+        waiting = list(changed)
+        while waiting:
+            line = waiting.pop()
+            parts = within(self.procedure.root, line)
+            whole = parts[-1] if parts else None
+            for each in sorted({line, *(range(whole.first, whole.after) if whole else ())} - found):
+                found.add(each)
+                names = {*_assigned(self.lines[each]), *map(str.lower, _LOOPS.findall(self.lines[each]))}
+                waiting += [
+                    other for other in range(len(self.lines)) if follow and names and self._is_used(names, [other])
+                ]
+        return {
+            line
+            for line in found
+            if not (_CLOSES.search(self.lines[line]) or "new-pssession" in self.lines[line].lower())
+        }
+
+    def _only(self, line: int, allowed: re.Pattern[str], also: Collection[str]) -> bool:
+        """Whether a line, with the routines that it calls, has only these commands."""
+        return all(
+            name in COMPUTING
+            or name in also
+            or name in self._routines
+            or allowed.fullmatch(name)
+            # A routine's own end leads back to its caller.
+            or (each != line and name in ("function", "label", "end"))
+            or (name == "end" and "exit" in also)
+            for each in self._with_routines([line])
+            for name in self._commands.get(each, ())
+        )
+
+    def _with_routines(self, lines: Collection[int]) -> set[int]:
+        found, waiting = set(lines), list(lines)
+        while waiting:
+            for name in self._commands.get(waiting.pop(), ()):
+                more = set(self._routines.get(name, ())) - found
+                found |= more
+                waiting += sorted(more)
+        return found
+
+    @cached_property
+    def _routines(self) -> dict[str, range]:
+        """The lines of each function, or of each batch routine up to its end, by the name that calls it."""
+        found = {}
+        for line, text in enumerate(() if self.procedure.prose else self.lines):
+            if function := re.match(r"\s*(?:function|filter)\s+(?:\w+:)?([\w-]+)", text, re.IGNORECASE):
+                part = next((each for each in reversed(within(self.procedure.root, line))), None)
+                found[function[1].lower()] = range(line, part.after if part else len(self.lines))
+            elif label := re.match(r"\s*(:[\w-]+)", text):
+                ends = (at for at in range(line, len(self.lines)) if self._commands.get(at) == ["end"])
+                found[label[1].lower()] = range(line, next(ends, len(self.lines) - 1) + 1)
+        return found
+
+    @cached_property
+    def _commands(self) -> dict[int, list[str]]:
+        """The names of the commands, methods (`.name`) and jumps on each line."""
+        found: dict[int, list[str]] = {}
+        listed = {"cmd": _batch_commands, "powershell": _powershell_commands}.get(self.procedure.shell)
+        for line, name in listed(self.lines) if listed else ():
+            found.setdefault(line, []).append(name)
+        return found
+
+
+def _assigned(line: str) -> set[str]:
+    return {(one or other).lower() for one, other in _ASSIGNS.findall(line)} - {"null"}
+
+
+def _powershell_commands(lines: Sequence[str]) -> Iterator[tuple[int, str]]:
+    text = "\n".join(lines)
+    for node in nodes_in(read(text)):
+        if node[0] == "command":
+            name = name_of(node)
+            name = _program(name, text[node[1] : node[-1]])
+        elif node[0] == "call":
+            name = f".{str(node[3][2]).lower()}"
+        elif node[0] in (*_JUMPS, *_DECLARES):
+            name = node[0]
+        else:
+            continue
+        yield text.count("\n", 0, node[1]), name
+
+
+def _batch_commands(lines: Sequence[str]) -> Iterator[tuple[int, str]]:
+    at = 0
+    while at < len(lines):
+        if re.match(r"\s*:\w", lines[at]):
+            yield at, "label"
+        try:
+            tree, after = batch.read(lines, at, lambda line: line.replace("%%", "%"))
+        except batch.UnexpectedError:
+            yield at, "?"
+            at += 1
+            continue
+        for each in batch.commands_in(tree):
+            text = (each.text if isinstance(each, batch.Plain) else each.command).strip("@ \t").lower()
+            if re.fullmatch(r"goto\s*:eof|exit\s+/b(?:\s+0)?", text):
+                yield each.line - 1, "end"
+            elif called := re.match(r"call\s+(\S+)", text):
+                yield each.line - 1, called[1]
+            elif text and not text.startswith(":"):
+                yield each.line - 1, _program(re.split(r"[\s.:/(]", text)[0], text)
+        at = max(after, at + 1)
+
+
+def _program(name: str, text: str) -> str:
+    """The name of a program, with its subcommand where that makes it a prompt, a backup or a start."""
+    special = re.search(
+        r"\Aset\s+/p|\Areg\S*\s+(?:export|save)|\A(?:net|sc)\S*\s+(?!stop|query)|/on(?:line)?\b", text.lower()
+    )
+    return name if special is None else f"{name} {special[0]}"
+
+
+def spoiled_layout(old: Sequence[str], new: Sequence[str]) -> str:
+    """Why a changed text is no longer fit to follow: a table is cut, or steps are out of order."""
+    if _tables(new) != _tables(old):
+        return "the fix would split a table"
+    for pattern, group in ((_LEADING_STEP, 1), (NUMBER, 2)):
+        marks = ([found[group] for line in lines if (found := pattern.match(line))] for lines in (old, new))
+        then, now = (_descents([int(mark) for mark in each if mark.isdecimal()]) for each in marks)
+        if now > then:
+            return "the fix would put the numbered steps out of order"
+    return ""
+
+
+def _tables(lines: Sequence[str]) -> int:
+    return sum(
+        bool(_ROW.match(line)) and not _ROW.match(above) for above, line in zip(["", *lines], lines, strict=False)
+    )
+
+
+def _descents(numbers: Sequence[int]) -> int:
+    return sum(one > other for one, other in pairwise(numbers))

@@ -1,0 +1,314 @@
+"""The effects of a procedure, and the rule by which `--fix` accepts a changed one.
+
+The rule: both procedures have the same effects in the same order, except that
+
+- a registry edit may be made on other nodes, and before commands that stop, move or wait for a role;
+- checkpoint commands may be added.
+
+Two edits of one value must keep their order, the starts and moves between them, and whether they share a node.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from enum import StrEnum
+from itertools import combinations, zip_longest
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from failsim.commands import requests
+from failsim.commands.requests import Command, Target
+from failsim.commands.side_effects import only_reads
+from failsim.history import events
+from failsim.judge.verdict import Verdict
+from failsim.registry import KeyPath
+from failsim.scenario.model import Do, Scenario
+from failsim.shells.protocol import Answer, End, Enter, Look, PassOver, Pause, Say
+from failsim.shells.tracing import Ran, Record
+
+COMPUTING = frozenset(
+    """foreach-object where-object select-object sort-object group-object measure-object compare-object out-null
+    out-string out-host format-table format-list join-path split-path get-date convertfrom-csv convertfrom-json
+    convertfrom-stringdata convertto-json new-timespan write-host write-output write-verbose write-warning write-debug
+    write-information write-progress invoke-command set rem if for call find findstr title""".split()  # noqa: SIM905
+)
+"""Commands that only compute, print, or run other commands, which are recorded themselves."""
+
+_SILENT = re.compile(
+    r"cmd|exit|goto|powershell|start|\w+-(?:pssession|location)|\.(?!copy|move|delete$|write|append|read|prompt).*"
+)
+"""Commands that only lead to others, and methods other than file operations and prompts."""
+
+_CHANGING = re.compile(r"(?:set|new|remove|clear|rename|copy|move|add|invoke|push|pop)-|\.(?:set|delete|create|open)")
+"""Cmdlets and methods that look up their own target, which gives the script no value."""
+
+_ON_CLUSTER = (requests.OnResource, requests.OnGroup, requests.OnNode, requests.OnService)
+_TIME = re.compile(r"\d+:\d\d(?::\d\d)?(?:[.,]\d+)?")
+"""A time of day in a message or a log, which every added command shifts."""
+
+_STOPPING = ("offline", "stop", "pause", "drain")
+
+
+class Kind(StrEnum):
+    """The kind of an effect, which decides how it may differ."""
+
+    EDIT = "edit"
+    READ = "read"
+    PRINT = "print"
+    CHECKPOINT = "checkpoint"
+    STOP = "stop"
+    MOVE = "move"
+    WAIT = "wait"
+    FIXED = "fixed"  # no edit may pass it
+
+
+class Effect(Struct, frozen=True):
+    """`what` is compared. `line`, `text` and `at` (microseconds) only say where it comes from.
+
+    `remote`: a script has sent the command to another machine.
+    """
+
+    kind: Kind
+    what: object
+    line: int
+    text: str
+    node: str = ""
+    at: int = 0
+    target: Target | None = None
+    result: object = None
+    remote: bool = False
+
+
+class Run(Struct, frozen=True):
+    """A procedure, its verdict and its effects. `branches`: it is a script, so what it reads decides what it does."""
+
+    text: str
+    verdict: Verdict
+    effects: tuple[Effect, ...]
+    branches: bool
+
+
+def effects_of(scenario: Scenario, verdict: Verdict, records: Sequence[Record]) -> tuple[Effect, ...]:
+    """The effects of a run, from the records of its scripts and from its plain commands."""
+    found: list[Effect] = []
+    typed = {event.step - 1: event for event in verdict.history if isinstance(event, events.Command)}
+    for index, step in enumerate(scenario.steps):
+        if isinstance(step.act, Do) and index in typed:
+            event = typed[index]
+            location = verdict.monitor.locations.get(event.id)
+            line, answer = location.main_line if location else 0, Answer(event.status, output=event.output)
+            for command in step.act.commands:
+                found += _of_command(
+                    command, Record(Enter(command, ""), index, line, event.node or "", event.at, answer)
+                )
+        else:
+            found += _of_script([record for record in records if record.step == index])
+    return tuple(found)
+
+
+def _of_script(records: Sequence[Record]) -> Iterator[Effect]:
+    running = ""
+    for record, following in zip_longest(records, records[1:]):
+        match record.action:
+            case Ran(name=name, arguments=arguments, node=node):
+                running = name
+                modelled = following is not None and isinstance(following.action, Enter | Look | Pause)
+                arguments = tuple(_TIME.sub("", each) for each in arguments)
+                if name.startswith(("write-", "echo")):
+                    yield Effect(Kind.PRINT, (name, arguments), record.line, name)
+                elif name and not (modelled or name in COMPUTING or _SILENT.fullmatch(name)):
+                    yield Effect(Kind.FIXED, (name, arguments, (node or record.node).lower()), record.line, name)
+            case Enter(command=command, node=node):
+                running = running if _CHANGING.match(running) else ""
+                found = _of_command(command, replace(record, node=node or record.node))
+                remote = node is not None and (node != record.node or command.shell is requests.Shell.POWERSHELL)
+                yield from (replace(each, remote=remote) for each in found)
+            case Look(command=command, node=node) if not _CHANGING.match(running):
+                found = _of_command(command, replace(record, node=node or record.node))
+                # Without a command, failsim itself looks up an owner or a state that a ticket mentions.
+                yield from (each for each in found if each.kind is Kind.READ or running.startswith("get-"))
+            case Pause(length=length):
+                yield Effect(Kind.WAIT, length, record.line, "a wait")
+            case Say(output=output):
+                yield Effect(Kind.PRINT, _TIME.sub("", _without_lines(output)), record.line, output)
+            case PassOver(text=text):
+                yield Effect(Kind.FIXED, _without_lines(text), record.line, text)
+            case End(status=status):
+                yield Effect(Kind.FIXED, ("exit", int(status)), record.line, f"exit code {int(status)}")
+
+
+def _without_lines(text: str) -> str:
+    """Line numbers change when lines move, and so do the numbers of steps."""
+    return re.sub(r"\A\W*\d+[.):]|(?<=line )\d+", "", text)
+
+
+def _of_command(command: Command, record: Record) -> Iterator[Effect]:
+    request, answer = command.request, record.answer or Answer()
+    target: Target | None = getattr(request, "target", None)
+    node = ((target and target.node) or record.node).lower()
+    what: object = request if target is None else replace(request, target=Target(target.key))
+    effect = Effect(Kind.FIXED, (what, node), record.line, command.text, node, record.at, target)
+    verb = getattr(request, "verb", "")
+    if isinstance(request, requests.Nothing):
+        return
+    if isinstance(request, requests.QueryKey | requests.CompareKeys):
+        yield replace(effect, kind=Kind.READ, result=(answer.status, answer.output, answer.things))
+    elif isinstance(request, requests.RegistryRequest):
+        yield effect if only_reads(command) else replace(effect, kind=Kind.EDIT, what=what)
+    elif isinstance(request, requests.AddCheckpoints | requests.RemoveCheckpoints):
+        yield replace(effect, kind=Kind.CHECKPOINT, what=request)
+    elif only_reads(command):
+        yield replace(effect, kind=Kind.WAIT, what=request)
+    else:
+        if isinstance(request, requests.OnNode | requests.OnService):
+            request = replace(request, node=(request.node or node).lower())
+        kind = Kind.MOVE if verb == "move" else Kind.STOP if verb in _STOPPING else Kind.FIXED
+        yield replace(effect, kind=kind, what=(request, command.shutdown, answer.status))
+
+
+def difference(old: Run, new: Run, *, reads: bool = True) -> str:
+    """How `new` breaks the rule; empty if it does not. `reads` False: values read and messages are not compared."""
+    before, after = _comparable(old, new)
+    if not reads:
+        before, after = (
+            [each for each in run.effects if each.kind not in (Kind.READ, Kind.PRINT)] for run in (old, new)
+        )
+    for one, other in zip_longest(_others(before), _others(after, before)):
+        if one is None or other is None or (one.what, one.result) != (other.what, other.result):
+            changed = one or other
+            if changed.kind is Kind.READ:
+                return "the procedure would read different registry values"
+            return f"the fix would also affect this action: {changed.text}"
+    return (_moved_too_far(before, after) or _in_force_differently(before, after)) if reads else ""
+
+
+def changes_in(run: Run) -> list[str]:
+    """A run's changes to a registry or the cluster, on whichever node and however often."""
+    changes = [each.what for each in run.effects if each.kind in (Kind.EDIT, Kind.CHECKPOINT, Kind.STOP, Kind.MOVE)]
+    return sorted(set(map(repr, changes)))
+
+
+def changes_cluster(effect: Effect) -> bool:
+    """Whether an effect is a command that changes the state of a role, a service or a node."""
+    return isinstance(effect.what, tuple) and isinstance(effect.what[0], _ON_CLUSTER)
+
+
+def _only(effects: Iterable[Effect], kind: Kind) -> list[Effect]:
+    return [each for each in effects if each.kind is kind]
+
+
+def _comparable(old: Run, new: Run) -> tuple[Sequence[Effect], Sequence[Effect]]:
+    """Both traces, without the difference that a fix is meant to make: a read that no longer misses a lost edit.
+
+    A script may do anything with that value, such as no longer fail its final check, so its traces end there.
+    """
+    before, after = list(old.effects), list(new.effects)
+    reads = ([at for at, each in enumerate(trace) if each.kind is Kind.READ] for trace in (before, after))
+    for one, other in zip(*reads, strict=False):
+        read = before[one]
+        if read.what == after[other].what and read.result != after[other].result and _misses_edit(read, old.verdict):
+            if old.branches:
+                return before[:one], after[:other]
+            before[one] = after[other]
+    return before, after
+
+
+def _misses_edit(read: Effect, verdict: Verdict) -> bool:
+    """Whether an earlier edit of the key that is read was undone by then, or made on another node."""
+    return any(
+        read.target is not None
+        and write.at <= read.at
+        and not write.survives
+        and read.target.key.covers(verdict.reading.writes[write.id][1].key)
+        and (write.node.lower() != read.node or (write.undone_at is not None and write.undone_at <= read.at))
+        for write in verdict.writes
+    )
+
+
+def _others(effects: Sequence[Effect], original: Sequence[Effect] | None = None) -> list[Effect]:
+    """The effects whose order is fixed, without the checkpoint commands that `original` does not have.
+
+    How often a loop polls depends on the timing, so a repeated wait counts once.
+    """
+    wanted = None if original is None else _others(original)
+    found: list[Effect] = []
+    polled: list[object] = []
+    for each in effects:
+        if each.kind is Kind.EDIT or (polled and each.what in polled):
+            continue
+        expected = wanted is None or any(one.what == each.what for one in wanted[len(found) : len(found) + 1])
+        if each.kind is not Kind.CHECKPOINT or expected:
+            polls = each.kind is Kind.WAIT or (polled and each.kind is Kind.PRINT)
+            polled = [*polled, each.what] if polls else []
+            found.append(each)
+    return found
+
+
+class _Edit(Struct):
+    """An edit on all of its nodes. `fixed`, `moves`, `stops`: how many effects of those kinds come before it."""
+
+    effect: Effect
+    nodes: set[str]
+    fixed: int
+    moves: int
+    stops: int
+
+
+def _edits(effects: Sequence[Effect]) -> list[_Edit]:
+    """The edits in order. One that is repeated on another node counts once, unless its value changed in between."""
+    found: list[_Edit] = []
+    latest: dict[object, _Edit] = {}
+    passed = Counter[Kind]()
+    for each in effects:
+        passed[each.kind] += 1
+        if each.kind is Kind.EDIT:
+            same = latest.get(_place(each))
+            if same is None or (same.effect.what, same.fixed) != (each.what, passed[Kind.FIXED]):
+                same = latest[_place(each)] = _Edit(
+                    each, set(), passed[Kind.FIXED], passed[Kind.MOVE], passed[Kind.STOP]
+                )
+                found.append(same)
+            same.nodes.add(each.node)
+    return found
+
+
+def _place(edit: Effect) -> tuple[KeyPath | None, str | None]:
+    """The key and value that an edit changes; None where it may be several."""
+    name = getattr(edit.what, "name", None)
+    return edit.target.key if edit.target else None, name and name.lower()
+
+
+def _moved_too_far(before: Sequence[Effect], after: Sequence[Effect]) -> str:
+    for old, new in zip_longest(_edits(before), _edits(after)):
+        if old is None or new is None or old.effect.what != new.effect.what:
+            return "the registry changes or their order would differ"
+        if old.fixed != new.fixed:
+            return f"the edit must stay below: {_only(before, Kind.FIXED)[min(old.fixed, new.fixed)].text}"
+        if new.stops > old.stops or new.moves > old.moves:
+            return "the edit would take effect later than it does now"
+        for later in _only(before, Kind.FIXED)[old.fixed :]:
+            if later.node in old.nodes - new.nodes and _exports(later, old.effect):
+                return f"the edit would be missing from a backup: {later.text}"
+    return ""
+
+
+def _exports(effect: Effect, edit: Effect) -> bool:
+    """Whether a fixed effect copies the edited key to a file: only `reg export` and `reg save` have a target."""
+    return effect.target is not None and (edit.target is None or effect.target.key.covers(edit.target.key))
+
+
+def _in_force_differently(before: Sequence[Effect], after: Sequence[Effect]) -> str:
+    """Whether one edit of a value would replace another one sooner, or on a node where it did not."""
+    by_place: dict[object, list[tuple[_Edit, _Edit]]] = {}
+    for pair in zip(_edits(before), _edits(after), strict=True):
+        by_place.setdefault(_place(pair[0].effect), []).append(pair)
+    for pairs in by_place.values():
+        for (first, new_first), (second, new_second) in combinations(pairs, 2):
+            meets = first.nodes.isdisjoint(second.nodes) and not new_first.nodes.isdisjoint(new_second.nodes)
+            sooner = second.moves - first.moves != new_second.moves - new_first.moves
+            if first.effect.what != second.effect.what and (meets or sooner):
+                return "the fix would overwrite a value that the procedure still relies on"
+    return ""

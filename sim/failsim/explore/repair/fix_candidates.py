@@ -1,0 +1,295 @@
+"""The changes that `--fix` tries, the least disruptive first. `failsim.explore.repair.equivalence` decides which are safe."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from msgspec import Struct
+
+from failsim.commands.requests import CreateKey, DeleteKey, DeleteValue, DeleteValues, OnNode
+from failsim.explore.repair import rewrites
+from failsim.explore.repair.barriers import Barriers
+from failsim.explore.repair.equivalence import Kind, Run, changes_cluster
+from failsim.history.events import Change, ResourceState
+from failsim.history.fates import Fate
+from failsim.judge.cluster_commands import Tool
+from failsim.judge.machine_keys import is_machine_wide
+from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.wording import joined
+from failsim.procedure.retarget import REMOTE, is_done, is_shown, named, named_instead, session, with_all
+from failsim.procedure.rewrite import Procedure
+from failsim.registry import KeyPath, as_typed, physical
+
+NEAR = 12
+"""How many lines above an edit may name its node."""
+
+_COMMENT = re.compile(r"\s*(?:#|::|@?rem\b)", re.IGNORECASE)
+_DELETES = (DeleteKey, DeleteValue, DeleteValues)
+
+
+class Candidate(Struct, frozen=True):
+    """A changed text. In `summary`, `{lines}` and `{other}` stand for those lines of the text before, from 0.
+
+    `barrier`: why it is unsafe, whatever its run shows. `repair`: it changes what a `New-Item` does.
+    """
+
+    text: str
+    summary: str
+    lines: tuple[int, ...]
+    other: tuple[int, ...] = ()
+    barrier: str = ""
+    repair: bool = False
+
+
+def line_of(write: WriteVerdict) -> int:
+    """The procedure's line that made a write, from 0; -1 if there is none."""
+    return -1 if write.location is None else write.location.main_line - 1
+
+
+def lost_lines(verdict: Verdict) -> list[int]:
+    """The lines whose writes do not survive, from 0."""
+    return sorted({line_of(write) for write in verdict.writes if not write.survives} - {-1})
+
+
+def wiping_lines(run: Run) -> list[int]:
+    """The lines that delete something only by creating a key again (`New-Item -Force`), and lose that deletion."""
+    creating = {each.line - 1 for each in run.effects if each.kind is Kind.EDIT and type(each.what) is CreateKey}
+    deleting = {each.line - 1 for each in run.effects if each.kind is Kind.EDIT and type(each.what) in _DELETES}
+    lost = {line_of(write) for write in run.verdict.writes if write.change == Change.DELETE and not write.survives}
+    return sorted(lost & (creating - deleting))
+
+
+class Candidates:
+    """The changes to one text. Lines count from 0."""
+
+    def __init__(self, run: Run, shell: str) -> None:
+        self.run, self.verdict, self.nodes = run, run.verdict, run.verdict.begin.nodes
+        self.procedure = Procedure(run.text, shell)
+        self.lines = self.procedure.lines
+        self.barriers = Barriers(self.procedure, run)
+        self.lost = [write for write in self.verdict.writes if not write.survives]
+
+    def __iter__(self) -> Iterator[Candidate | None]:
+        """For all lost lines, for each run of them, and for each by itself; None follows each of these groups."""
+        slips = {line_of(write) for write in self.lost if write.fate is Fate.UNPROTECTED and write.doubt}
+        gone = [line for line in lost_lines(self.verdict) if line < len(self.lines) and line not in slips]
+        wiping = wiping_lines(self.run)
+        yield from self._conditional(wiping or [line_of(each) for each in self.lost if each.fate is Fate.REJECTED])
+        if wiping or not gone:  # any other change would make the deletion permanent
+            return
+        yield from self._added_again(gone)
+        adjacent = list(self._adjacent(gone))
+        singles = [(line,) for line in gone if (line,) not in adjacent]
+        for groups in (adjacent, singles):
+            for group in dict.fromkeys((tuple(gone), *groups)):
+                yield from self._moved(group)
+                yield from () if self._is_on_owner(group) else self._elsewhere(group)
+                yield None
+            for group in groups:
+                yield from self._without_checkpoint(group)
+                yield None
+
+    def _conditional(self, lines: Sequence[int]) -> Iterator[Candidate]:
+        for line in dict.fromkeys(lines):
+            text = rewrites.unless_present(self.procedure, line) if 0 <= line < len(self.lines) else None
+            if text is not None:
+                yield Candidate(text, "run New-Item on {lines} only if the key does not exist", (line,), repair=True)
+
+    # --- another position
+
+    def _moved(self, gone: Sequence[int]) -> Iterator[Candidate]:
+        """The lost lines above each stop or move that comes before them, the nearest first."""
+        procedure = self.procedure
+        for line in gone:
+            apart = procedure.within_line(line)
+            if apart is not None:
+                yield Candidate(
+                    apart, "make the edit first on {lines}", (line,), barrier=self.barriers.to_reorder(line)
+                )
+        called = [number for line in gone for number in (procedure.callers(line) or [line])]
+        for lines in dict.fromkeys((tuple(called), tuple(gone))):
+            for stop in self._stops_before(gone):
+                edits = [*lines, *(line for line in sorted(self.barriers.edits) if stop < line < max(lines))]
+                node, moving = procedure.where(edits, stop, self.nodes), procedure
+                if node is not None:
+                    moving = Procedure(procedure.instead(self._sent(edits, (node,)) or {}), procedure.shell)
+                move = moving.before(edits, stop)
+                if move is not None:
+                    barrier = self.barriers.to_move(move.moved, move.passed)
+                    yield Candidate(move.text, "move {lines} above {other}", move.moved, (stop,), barrier)
+
+    def _stops_before(self, gone: Sequence[int]) -> list[int]:
+        found: list[int] = []
+        for effect in self.run.effects:
+            if effect.kind is Kind.EDIT and effect.line - 1 in gone:
+                break
+            if effect.kind in (Kind.STOP, Kind.MOVE) and 0 < effect.line <= len(self.lines):
+                found += [effect.line - 1, *self.procedure.callers(effect.line - 1)]
+        return [line for line in dict.fromkeys(reversed(found)) if line not in gone]
+
+    # --- another node
+
+    def _sent(self, lines: Sequence[int], nodes: Sequence[str], *, keep: bool = False) -> dict[int, str] | None:
+        remote = {each.line - 1 for each in self.run.effects if each.remote and not self.procedure.prose}
+        made = [rewrites.sent(self.procedure, line, nodes, keep=keep, remote=line in remote) for line in lines]
+        return {at: text for each in made if each for at, text in each.items()} if all(made) else None
+
+    def _elsewhere(self, gone: Sequence[int]) -> Iterator[Candidate]:
+        procedure, lines, nodes = self.procedure, self.lines, self.nodes
+        near = range(max(0, gone[-1] - NEAR), gone[-1] + 1)
+        done = procedure.prose and any(is_done(lines[number]) for number in near)
+        acting = {each.line - 1 for each in self.run.effects if each.kind in (Kind.STOP, Kind.MOVE)}
+        together = session(lines, gone[-1])
+        for node in nodes if together else ():
+            ways = {
+                at: [each for each in named_instead(lines[at], nodes) if named(each, nodes) == node] for at in together
+            }
+            if all(ways.values()):
+                text = procedure.instead({at: way[0] for at, way in ways.items()})
+                yield Candidate(text, f"change the node on {{lines}} to {node}", tuple(together))
+        for number in () if done or together else reversed(near):
+            comment = not procedure.prose and _COMMENT.match(lines[number])
+            if number in gone or not (comment or number in acting or is_shown(lines, number)):
+                for line in named_instead(lines[number], nodes):
+                    summary = f"change the node on {{lines}} to {named(line, nodes)}"
+                    barrier = self.barriers.to_rename([number])
+                    yield Candidate(procedure.instead({number: line}), summary, (number,), barrier=barrier)
+        for number, line in enumerate(lines[: gone[-1] + 1]):
+            listed = with_all(line, nodes)
+            if listed is not None:
+                barrier = self.barriers.to_rename([number])
+                yield Candidate(
+                    procedure.instead({number: listed}), "include every node on {lines}", (number,), (), barrier
+                )
+        for there in self._wanted_on(gone):
+            for keep in (True,) if done else (False, True):
+                made = self._sent(gone, there, keep=keep)
+                if made is not None:
+                    summary = f"{'also ' * keep}run {{lines}} on {joined(there)}"
+                    barrier = self.barriers.to_rename([at for at in made if REMOTE.search(lines[at])], follow=False)
+                    yield Candidate(procedure.instead(made), summary, tuple(gone), barrier=barrier)
+
+    def _is_on_owner(self, gone: Sequence[int]) -> bool:
+        """Whether these lines already edit checkpointed keys on the owner node, and no role moves."""
+        reading, resources = self.verdict.reading, self.verdict.begin.resources
+        stays = not any(
+            each.kind is Kind.MOVE or (isinstance(each.what, tuple) and isinstance(each.what[0], OnNode))
+            for each in self.run.effects
+        )
+        return stays and all(
+            {
+                resources[span.resource].node
+                for span in reading.covering(reading.writes[write.id][1].key)
+                if span.resource in resources
+            }
+            == {write.node}
+            and write.fate is not Fate.UNPROTECTED
+            for write in self.lost
+            if line_of(write) in gone
+        )
+
+    def _wanted_on(self, gone: Sequence[int]) -> list[tuple[str, ...]]:
+        """Each node that owns a checkpoint of these lines at some time; all nodes for a key without a checkpoint."""
+        reading = self.verdict.reading
+        lost = [write for write in self.lost if line_of(write) in gone]
+        names = {span.resource for write in lost for span in reading.covering(reading.writes[write.id][1].key)}
+        owners = [each.node for name, each in self.verdict.begin.resources.items() if name in names]
+        owners += [
+            each.node
+            for each in self.verdict.history
+            if isinstance(each, ResourceState) and each.resource in names and each.node
+        ]
+        single = [(node,) for node in dict.fromkeys(owners)]
+        return [self.nodes, *single] if any(write.fate is Fate.UNPROTECTED for write in lost) else [*single, self.nodes]
+
+    # --- checkpoint commands
+
+    @property
+    def _tool(self) -> Tool:
+        shell = self.procedure.shell
+        text = "" if shell == "powershell" else self.run.text  # cmdlets leave $LASTEXITCODE alone
+        return Tool.of(text, self.verdict.begin.profile, batch=shell == "cmd", powershell=shell == "powershell")
+
+    def _added_again(self, gone: Sequence[int]) -> Iterator[Candidate]:
+        """The checkpoint added after the lost lines, where the procedure removes it for good."""
+        made = self.verdict.reading.writes
+        lost = [made[write.id] for write in self.lost if write.fate is Fate.UNPROTECTED]
+        for span in self.verdict.reading.spans:
+            if any(span.last is not None and span.last < at and span.physical.covers(event.key) for at, event in lost):
+                add = self._tool.add(span.resource, span.key)
+                add = rewrites.unless_dry(add) if self.procedure.shell == "powershell" else add
+                text = self.procedure.framed(gone, None, add)
+                if text is not None:
+                    summary = "add the checkpoint again after {lines}"
+                    yield Candidate(text, summary, tuple(gone), barrier=_machine_wide([span.key]))
+
+    def _adjacent(self, gone: Sequence[int]) -> Iterator[tuple[int, ...]]:
+        """The lost lines in groups with only edits between them.
+
+        In PowerShell, `finally` covers every way out, so only cluster commands end a group.
+        """
+        others = {each.line - 1 for each in self.run.effects if each.kind not in (Kind.EDIT, Kind.READ, Kind.PRINT)}
+        script = self.procedure.shell == "powershell"
+        if script:
+            others = {
+                each.line - 1 for each in self.run.effects if changes_cluster(each) or each.kind is Kind.CHECKPOINT
+            }
+        group: list[int] = []
+        for line in gone:
+            between = range(group[-1] + 1, line) if group else ()
+            if any(each in others or (not script and self.barriers.jumps(each)) for each in (*group[-1:], *between)):
+                yield tuple(group)
+                group = []
+            group.append(line)
+        yield tuple(group)
+
+    def _without_checkpoint(self, gone: Sequence[int]) -> Iterator[Candidate]:
+        """The checkpoint removed before the lines and added after them; that of a renamed key gets the new name."""
+        reading, tool = self.verdict.reading, self._tool
+        lost = [reading.writes[write.id][1] for write in self.lost if line_of(write) in gone]
+        typed = {write.command for write in lost}
+        beside = {write.key for _, write in reading.writes.values() if write.command in typed}
+        bare = {key for key in beside if not reading.covering(key)}
+        renamed = sorted((key for key in bare if not any(key is not one and one.covers(key) for one in bare)), key=str)
+        spans = (span for write in lost for span in reading.covering(write.key))
+        for resource, key in dict.fromkeys((span.resource, span.key) for span in spans):
+            ways = [[key]]
+            if renamed and any(event.change is Change.DELETE and event.key.covers(physical(key)) for event in lost):
+                ways += [renamed, [key, *renamed]]
+            for keys in ways:
+                adds = [tool.add(resource, each) for each in keys]
+                text = self._wrapped(gone, tool.remove(resource, key, asks=False), adds)
+                summary = f"remove the checkpoint of {resource} before {{lines}} and add it back afterward"
+                if text is not None:
+                    yield Candidate(text, summary, tuple(range(gone[0], gone[-1] + 1)), barrier=_machine_wide(keys))
+
+    def _wrapped(self, gone: Sequence[int], remove: str, adds: Sequence[str]) -> str | None:
+        procedure, lines = self.procedure, self.lines
+        made: list[str] | None
+        if procedure.prose:
+            return procedure.framed(gone, remove, *adds)
+        if procedure.shell == "powershell":
+            remote = [at for line in gone for at in procedure.openings(line) if REMOTE.search(lines[at])]
+            span = procedure.span([*gone, *remote])
+            if span is None:
+                return None
+            made = rewrites.in_try(lines[span.start : span.stop], _indent(lines[span.start]), remove, adds)
+        else:
+            end = next(at for at in range(gone[-1], len(lines)) if not lines[at].endswith("^") or at == len(lines) - 1)
+            span, nested = range(gone[0], end + 1), self.barriers.is_nested(gone[0])
+            made = rewrites.in_batch(
+                lines[span.start : span.stop], _indent(lines[span.start]), remove, adds, nested=nested
+            )
+            if made is None or not self.barriers.runs_through(made[1 : 1 + len(span)]):
+                return None
+        return "\n".join([*lines[: span.start], *made, *lines[span.stop :]])
+
+
+def _machine_wide(keys: Sequence[KeyPath]) -> str:
+    wide = next((key for key in keys if is_machine_wide(key)), None)
+    return "" if wide is None else f"{as_typed(wide)} is specific to each node and must not be checkpointed"
+
+
+def _indent(line: str) -> str:
+    return re.split(r"\S", line, maxsplit=1)[0]

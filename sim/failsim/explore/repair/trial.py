@@ -1,0 +1,103 @@
+"""The trial of a change: run a changed scenario with the original run's choices, and report what is worse.
+
+Advice, `blame` and `--fix` all test their candidates here.
+
+Holds:    a difference between the two runs comes from the change, because every timing and fault is pinned.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from functools import cached_property
+
+from failsim.checkpoint.policy import Policy
+from failsim.driver.core.choices import Pinned
+from failsim.explore.runs.rerun import tell
+from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.write_record import ONLINE
+from failsim.scenario.model import Scenario
+
+Place = tuple[str, str | None]
+"""A key and the name of a value in it, as registries compare them; None is the key itself."""
+
+
+class Baseline:
+    """The original run, with which changed scenarios are compared. `taken`: the choices that it made."""
+
+    def __init__(
+        self, verdict: Verdict, taken: Mapping[str, int], policy: Policy | None = None, until: int | None = None
+    ) -> None:
+        self.verdict, self.taken, self.policy, self.until = verdict, dict(taken), policy, until
+
+    def trial(self, changed: Scenario, policy: Policy | None = None) -> Trial:
+        """Run the changed scenario with this run's choices. `policy` replaces this run's policy."""
+        told = tell(changed, policy=policy or self.policy, until=self.until, source=Pinned(self.taken))
+        return Trial(self.verdict, Verdict(told.history, monitor=told.monitor))
+
+
+def baseline(
+    scenario: Scenario, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
+) -> Baseline:
+    """Run the scenario and keep its choices."""
+    told = tell(scenario, seed=seed, policy=policy, until=until)
+    return Baseline(Verdict(told.history, monitor=told.monitor), told.taken, policy, until)
+
+
+class Trial:
+    """The verdict on a changed scenario, and each way in which it is worse than the `original`."""
+
+    def __init__(self, original: Verdict, verdict: Verdict) -> None:
+        self.original, self.verdict = original, verdict
+
+    @cached_property
+    def down(self) -> dict[str, str]:
+        """The resources that ended Online and no longer do, with their state now."""
+        now = {name: each["state"] for name, each in self.verdict.resources.items()}
+        online = (name for name, each in self.original.resources.items() if each["state"] == ONLINE)
+        return {name: now.get(name, "deleted") for name in online if now.get(name) != ONLINE}
+
+    @property
+    def more_unresolved(self) -> bool:
+        """Whether a command is unresolved that was resolved, or absent, in the original."""
+        return leaves_more_unresolved(self.verdict, self.original)
+
+    @property
+    def more_refused(self) -> bool:
+        """Whether more commands fail than in the original."""
+        return len(self.verdict.monitor.refused) > len(self.original.monitor.refused)
+
+    @cached_property
+    def lost(self) -> frozenset[Place]:
+        """The values and keys whose changes all survived in the original, and no longer do."""
+        written = {place(write) for write in self.original.writes}
+        return frozenset((_failing(self.verdict) - _failing(self.original)) & written)
+
+    @property
+    def wipes(self) -> bool:
+        """Whether an implicit delete (`New-Item -Force` on an existing key) has become permanent."""
+        now = self.verdict.rules.implicit_deletes.surviving
+        return bool(now) and not now <= self.original.rules.implicit_deletes.surviving
+
+    @property
+    def worse(self) -> bool:
+        """Whether it is worse in any of these ways."""
+        return bool(self.down or self.more_unresolved or self.more_refused or self.lost or self.wipes)
+
+
+def leaves_more_unresolved(changed: Verdict, before: Verdict) -> bool:
+    """Whether a changed procedure has an unresolved command that the original did not, wherever it is now.
+
+    Digits do not count, because the text of an entry may name a line.
+    """
+    now, then = ({re.sub(r"\d", "", each.text) for each in verdict.unresolved} for verdict in (changed, before))
+    return not now <= then
+
+
+def place(write: WriteVerdict) -> Place:
+    """Where the write was made, as registries compare names."""
+    return write.key.lower(), None if write.value is None else write.value.lower()
+
+
+def _failing(verdict: Verdict) -> set[Place]:
+    return {place(write) for write in verdict.writes if not write.survives}

@@ -1,0 +1,1 @@
+"""Single runs: their outcomes, replay tokens and re-execution."""

@@ -1,0 +1,60 @@
+"""The accounts of many schedules as one: what is unresolved or assumed in any, and what none of them reaches."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from msgspec import Struct
+
+from failsim.history.account import Entry, Status
+from failsim.judge.monitor import Monitor
+
+
+class Accounts(Struct):
+    """The entries of all runs so far. `not_reached` is None until a run has ended.
+
+    A search drops a run that arrives at a known state. That loses no unresolved or assumed entry, because these are
+    part of the state's key (`failsim.judge.state_key`).
+    """
+
+    unresolved: dict[Entry, None] = {}
+    assumptions: dict[Entry, None] = {}
+    not_reached: tuple[Entry, ...] | None = None
+
+    def add(self, monitor: Monitor | None) -> None:
+        """Include a run that has ended; None: one that failsim could not finish."""
+        if monitor is not None:
+            unresolved, assumed = (dict.fromkeys(monitor.entries(each)) for each in (Status.UNRESOLVED, Status.ASSUMED))
+            self.merge(Accounts(unresolved, assumed, monitor.entries(Status.NOT_REACHED)))
+
+    def merge(self, other: Accounts) -> None:
+        """Include the runs of another part of the search."""
+        self.unresolved |= other.unresolved
+        self.assumptions |= other.assumptions
+        if self.not_reached is None:
+            self.not_reached = other.not_reached
+        elif other.not_reached is not None:
+            there = {(each.step, each.location, each.text) for each in other.not_reached}
+            self.not_reached = tuple(
+                each for each in self.not_reached if (each.step, each.location, each.text) in there
+            )
+
+
+def distinct(entries: Iterable[Entry]) -> tuple[Entry, ...]:
+    """The entries without those that read like an earlier one."""
+    found: dict[str, Entry] = {}
+    for entry in entries:
+        found.setdefault(not_run(entry), entry)
+    return tuple(found.values())
+
+
+def not_run(entry: Entry) -> str:
+    """An unresolved entry as a line of `left`."""
+    return f"{entry.location} was not analyzed: {entry.text} ({entry.why})"
+
+
+def as_json(**lists: Iterable[Entry]) -> dict[str, Any]:
+    """The lists that are not empty, for a JSON document."""
+    found = {name: [entry.to_json() for entry in entries] for name, entries in lists.items()}
+    return {name: entries for name, entries in found.items() if entries}

@@ -1,0 +1,78 @@
+"""What a schedule does otherwise than the run without a seed, in words: its choices that are not the first option.
+
+Holds:   each choice that the run takes is told, in the order in which it was made; one of an unknown kind by its name.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from failsim.judge.wording import choice, seconds
+from failsim.scenario.model import App, At, Do, Fault, FaultKind, Scenario, Script
+
+
+def told(scenario: Scenario, choices: Mapping[str, int]) -> tuple[str, ...]:
+    """A line for each choice that somebody would notice."""
+    return tuple(_lines(scenario, choices))
+
+
+def _lines(scenario: Scenario, choices: Mapping[str, int]) -> Iterator[str]:
+    for name, number in choices.items():
+        time = seconds(number / 1_000_000)
+        match name.split("/"):
+            case ["step", index, _] if index.isdecimal() and int(index) <= len(scenario.steps):
+                step = scenario.steps[int(index) - 1]
+                when = f"at {time}" if isinstance(step.when, At) else f"{time} after the previous step"
+                yield f"step {index} ({step.label or _what(step.act)}) comes {when}"
+            case ["may", index, _] if index.isdecimal() and int(index) <= len(scenario.may):
+                if f"may/{index}/at/1" not in choices:
+                    yield f"{_happens(scenario.may[int(index) - 1].act)} at 0 s"
+            case ["may", index, "at", _] if index.isdecimal() and int(index) <= len(scenario.may):
+                yield f"{_happens(scenario.may[int(index) - 1].act)} at {time}"
+            case ["order", _, *_, _]:
+                yield "simultaneous events happen in a different order"
+            case ["owner", *group, _]:
+                yield f"{'/'.join(group)} moves to possible owner number {number + 1} instead of the first"
+            case ["no-vote", _]:
+                yield f"connected node number {number + 1} loses its quorum vote instead of the first"
+            case ["brings-along", *resource, _]:
+                yield f"{'/'.join(resource)} stays offline when a resource that depends on it comes online"
+            case ["heartbeat-lost", _, speaker, listener, _]:
+                yield f"a heartbeat from {speaker} to {listener} is lost"
+            case [_, _, *_]:
+                yield f"{choice(name)} is {time}"
+            case _:
+                yield f"{name}: {number}"
+
+
+def axis(scenario: Scenario, name: str) -> dict[str, str | bool]:
+    """The readable `name` of a map's window, and whether it is a point in time (`instant`) or a duration."""
+    match name.split("/"):
+        case ["step", index, _]:
+            step = scenario.steps[int(index) - 1]
+            what = step.label or (_what(step.act) if isinstance(step.act, Fault) else "")
+            called, instant = choice(name) + f" ({what})" * bool(what), isinstance(step.when, At)
+            return {"name": called if instant else f"the delay before {called}", "instant": instant}
+        case ["may", index, "at", count]:
+            again = f" (occurrence {count})" * (count != "1")
+            return {"name": f"'{_what(scenario.may[int(index) - 1].act)}'{again}", "instant": True}
+    return {"name": choice(name), "instant": False}
+
+
+def _happens(act: Do | Fault) -> str:
+    match act:
+        case Fault(kind=FaultKind.CRASH, node=str(node)):
+            return f"{node} crashes"
+        case Fault(kind=FaultKind.FAIL, resource=str(resource)):
+            return f"{resource} fails"
+    return f"'{_what(act)}' happens"
+
+
+def _what(act: Do | App | Script | Fault) -> str:
+    match act:
+        case Do(commands=commands) | App(commands=commands):
+            return commands[0].text
+        case Script(name=name):
+            return name
+        case Fault(kind=kind, node=node, resource=resource):
+            return " ".join(part for part in (str(kind), node, resource) if part)

@@ -1,0 +1,127 @@
+"""A run again: from its token, exactly, or as far as the model and the scenario still allow.
+
+Holds:   `departure` is None only where the same happens, at the same times; else it names the first thing that is not.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path, PureWindowsPath
+
+import msgspec
+
+from failsim.checkpoint.policy import Policy
+from failsim.driver.core.choices import Pinned, Source
+from failsim.driver.core.world import World
+from failsim.explore.runs.token import Recipe, TokenError, pack
+from failsim.history.events import AnyEvent, Begin
+from failsim.history.facts import facts_digest
+from failsim.history.jsonl import digest
+from failsim.judge.monitor import Monitor
+from failsim.scenario.loader import load
+from failsim.scenario.model import Scenario
+from failsim.simulated.run import begun
+
+
+class Told(msgspec.Struct, frozen=True, kw_only=True):
+    """A run that is over: its history, the choices that were not the first option, where it left what was pinned.
+
+    `monitor` has judged it on the way.
+    """
+
+    history: tuple[AnyEvent, ...]
+    monitor: Monitor
+    taken: dict[str, int]
+    departure: str | None = None
+
+
+def tell(
+    scenario: Scenario,
+    *,
+    seed: int | None = None,
+    policy: Policy | None = None,
+    until: int | None = None,
+    source: Source | None = None,
+    pinned: Mapping[str, int] | None = None,
+    naive: bool = False,
+) -> Told:
+    """Run it. `pinned` is what the source is said to take, by default what the scenario pins."""
+    running = begun(scenario, seed=seed, policy=policy, until=until, source=source, naive=naive, ledger=Monitor)
+    history = running.finish()
+    choices = running.world.choices
+    departure = choices.departure(scenario.choices if pinned is None else pinned)
+    if departure is None and pinned is None:
+        late = next((name for name in running.missed if name in scenario.choices), None)
+        departure = late and f"choice '{late}' comes after the end of the run"
+    return Told(history=history, monitor=monitor_of(running.world), taken=choices.taken, departure=departure)
+
+
+def monitor_of(world: World) -> Monitor:
+    """What judges a run as it goes."""
+    monitor = world.recorder.ledger
+    assert isinstance(monitor, Monitor), "an explored run is judged as it goes"
+    return monitor
+
+
+def recipe(
+    scenario: Scenario, told: Told, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
+) -> Recipe:
+    """How to repeat that run."""
+    return Recipe(
+        file=scenario.file,
+        sha256=scenario.sha256,
+        scenario=None if scenario.file else scenario,
+        policy=None if policy in (None, scenario.cluster.policy) else policy,
+        until=until,
+        seed=seed,
+        profile=scenario.generation,
+        choices=told.taken,
+        history=facts_digest(told.history),
+    )
+
+
+def token(
+    scenario: Scenario, told: Told, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
+) -> str:
+    """The replay token of that run."""
+    return pack(recipe(scenario, told, seed=seed, policy=policy, until=until))
+
+
+def scenario_of(found: Recipe) -> Scenario:
+    """The scenario that a token means. Raises TokenError where its file is not there, and ScenarioError."""
+    if found.scenario is not None:
+        return found.scenario
+    if not Path(found.file).is_file():
+        raise TokenError(f"scenario file '{found.file}' not found; pass its path after the token")
+    return load(found.file)
+
+
+def again(found: Recipe, scenario: Scenario) -> Told:
+    """The run that the recipe says, with this scenario. `departure`: the first thing that is not as it was."""
+    source = Pinned(found.choices)
+    scenario = scenario if found.profile is None else scenario.under(found.profile)
+    told = tell(scenario, seed=found.seed, policy=found.policy, until=found.until, source=source, pinned=found.choices)
+    if told.departure is None and not _is_that(found, told.history):
+        changed = "the scenario" if is_other(found, scenario) else "failsim"
+        departure = f"the run differs from the recorded one, because {changed} has changed"
+        return msgspec.structs.replace(told, departure=departure)
+    return told
+
+
+def _is_that(found: Recipe, history: tuple[AnyEvent, ...]) -> bool:
+    """Whether the same happened as the token says. The first tokens have the digest of every word of a history."""
+    if facts_digest(history).startswith(found.history):
+        return True
+    return digest(_as_named(found, history)).startswith(found.history)
+
+
+def _as_named(found: Recipe, history: tuple[AnyEvent, ...]) -> tuple[AnyEvent, ...]:
+    """The history as it is where the scenario has the name that the token says: a file may be moved."""
+    begin = history[0]
+    assert isinstance(begin, Begin), f"a history begins with {begin!r}"
+    return (msgspec.structs.replace(begin, file=PureWindowsPath(found.file).name), *history[1:])
+
+
+def is_other(found: Recipe, scenario: Scenario) -> bool:
+    """Whether the scenario is not the one, to the byte, that the token was made of."""
+    return not scenario.sha256.startswith(found.sha256)

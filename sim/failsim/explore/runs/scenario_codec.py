@@ -1,0 +1,122 @@
+"""A scenario as bytes, for one that has no file: its text where there is one, else its data, field by field.
+
+Only the types of the scenario's own model are ever made from bytes, by their names: bytes from a stranger are data.
+The order of names in registries is kept.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from enum import Enum
+from functools import cache
+from typing import Any, get_args, get_type_hints
+
+import msgspec
+
+from failsim.history.jsonl import plain_tree, tree_of
+from failsim.registry import KeyPath, KeyTree
+from failsim.scenario.loader import loads
+from failsim.scenario.model import Scenario
+from failsim.syntax.yaml_document import ScenarioError
+
+RELEASED = {"ClusterPlan": 13, "Command": 3, "Expect": 5, "ResourcePlan": 10, "Script": 7}
+"""Types that have gained fields, with how many they had: a scenario that uses no new field keeps its token."""
+
+
+class PackedError(ValueError):
+    """Bytes that are no scenario of this version."""
+
+
+def pack_scenario(scenario: Scenario) -> bytes:
+    """The scenario as bytes."""
+    return msgspec.msgpack.encode(scenario.text or _packed(scenario))
+
+
+def unpack_scenario(data: bytes) -> Scenario:
+    """The scenario that these bytes are. Raises PackedError."""
+    try:
+        content = msgspec.msgpack.decode(data)
+        found = loads(content) if isinstance(content, str) else _unpacked(content)
+    except (msgspec.MsgspecError, ScenarioError, KeyError, TypeError, ValueError, IndexError) as error:
+        raise PackedError(str(error)) from None
+    if not isinstance(found, Scenario):
+        raise PackedError(f"expected a scenario, found {type(found).__name__}")
+    return found
+
+
+@cache
+def _types() -> dict[str, type]:
+    """The types that a scenario is made of, by name."""
+    found: dict[str, type] = {}
+    pending: list[Any] = [Scenario]
+    while pending:
+        each = pending.pop()
+        pending += get_args(each)
+        if isinstance(each, type) and issubclass(each, (msgspec.Struct, Enum)) and found.get(each.__name__) is not each:
+            assert each.__name__ not in found, f"two types of a scenario are called {each.__name__}"
+            found[each.__name__] = each
+            pending += [] if issubclass(each, Enum) else get_type_hints(each).values()
+    return found
+
+
+def _packed(value: Any) -> Any:
+    match value:
+        case Enum():
+            return ["enum", type(value).__name__, value.value]
+        case None | bool() | int() | float() | str() | bytes():
+            return value
+        case KeyPath():
+            return ["key", *value.names]
+        case KeyTree():
+            return ["tree", plain_tree(value)]
+        case dict():
+            return ["map", *((_packed(key), _packed(each)) for key, each in value.items())]
+        case tuple() | list():
+            return ["list", *(_packed(each) for each in value)]
+        case frozenset():
+            return ["set", *sorted(_packed(each) for each in value)]
+        case msgspec.Struct():
+            assert _types().get(type(value).__name__) is type(value), f"unexpected {type(value).__name__} in a scenario"
+            return ["of", type(value).__name__, *map(_packed, _fields(value))]
+    raise TypeError(f"a scenario cannot contain {value!r}")
+
+
+def _fields(value: msgspec.Struct) -> list[Any]:
+    """The values of its fields, without later additions at the end that have their default."""
+    found = list(msgspec.structs.astuple(value))
+    for default in reversed(_added_defaults(type(value))):
+        if found[-1] != default:
+            break
+        found.pop()
+    return found
+
+
+@cache
+def _added_defaults(kind: type[msgspec.Struct]) -> list[Any]:
+    added = msgspec.structs.fields(kind)[RELEASED[kind.__name__] :] if kind.__name__ in RELEASED else ()
+    return [each.default if each.default_factory is msgspec.NODEFAULT else each.default_factory() for each in added]
+
+
+def _unpacked(value: Any) -> Any:
+    if not isinstance(value, list):
+        return value
+    kind, *rest = value
+    return _KINDS[kind](rest)
+
+
+def _struct(rest: list[Any]) -> Any:
+    """A struct. Fields that a later release added stand last, and take their defaults when older bytes lack them."""
+    kind = _types()[rest[0]]
+    assert issubclass(kind, msgspec.Struct), f"{rest[0]} has no fields"
+    return kind(**dict(zip(kind.__struct_fields__[: len(rest) - 1], map(_unpacked, rest[1:]), strict=True)))
+
+
+_KINDS: dict[str, Callable[[list[Any]], Any]] = {
+    "enum": lambda rest: _types()[rest[0]](rest[1]),
+    "key": lambda rest: KeyPath(tuple(rest)),
+    "tree": lambda rest: tree_of(rest[0]),
+    "map": lambda rest: {_unpacked(key): _unpacked(each) for key, each in rest},
+    "list": lambda rest: tuple(map(_unpacked, rest)),
+    "set": lambda rest: frozenset(map(_unpacked, rest)),
+    "of": _struct,
+}

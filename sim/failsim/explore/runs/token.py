@@ -1,0 +1,160 @@
+"""The replay token: a run in one word, short enough for an issue tracker.
+
+`fs1-` and base64url of: a checksum, and (deflated, against a dictionary of failsim's own words) the scenario's path as
+given, the beginning of its digest, the policy and the end where the call changed them, the seed, the choices that were
+not the first option in the order in which they were made, and the beginning of the history's digest. A scenario
+without a file is inside: its text, or where it was built in Python, the scenario itself.
+
+Holds:   the token says how to repeat a run and how to see that it was repeated; what it says is data, never code.
+Errors:  `TokenError`, one line, for what is no token: mistyped, cut off, of another version.
+"""
+
+from __future__ import annotations
+
+import base64
+import binascii
+import re
+import zlib
+
+import msgspec
+
+from failsim.checkpoint.policy import Policy
+from failsim.cluster.profile import Profile
+from failsim.explore.runs.scenario_codec import PackedError, pack_scenario, unpack_scenario
+from failsim.scenario.model import Scenario
+
+VERSION = "fs1"
+"""The format's version. What changes below it (the dictionary too) needs another."""
+
+WORDS = "\n".join(
+    (
+        "cluster:\n  nodes: [NODE1, NODE2]\n  groups:\n    Print Group:\n      preferred_owners: [NODE1]",
+        "      resources:\n        Spooler: {checkpoints: ['SOFTWARE\\Contoso\\Spooler']}",
+        "registry:\n  all:\n    HKLM\\SOFTWARE\\Contoso\\Spooler: {Port: 80}",
+        "steps:\n  - at: 10s\n    on: NODE1",
+        "    do: reg add HKLM\\SOFTWARE\\Contoso\\Spooler /v Port /t REG_DWORD /d 8080 /f\n    as: edit",
+        '  - do: cluster resource "Spooler" /offline\n  - do: Start-ClusterResource Spooler\n    fault: crash',
+        "until: 2min\nexpect:\n  writes: {edit: kept}",
+        "reservation_renewal/quorum/1\nheartbeat/NODE2/1\nheartbeat/NODE1/1\nlooks_alive/Spooler/1\nis_alive/Spooler/1",
+        "registry_write/edit/1\narbitration_wait/NODE2/1\nnode_boot/NODE1/1\nservice_start/NODE1/1",
+        "pending_timeout/Spooler/1\nresource_offline/Spooler/1\nresource_online/Spooler/1",
+        "registry_flush/NODE2/1\nregistry_flush/NODE1/1\ncheckpoint_retry/Spooler/00000001/1",
+        "checkpoint_restore/Spooler/00000001/1\ncheckpoint_save/Spooler/00000001/1",
+        "order/SaveOnChange/Spooler/1\norder/RunStep/1/1\nstep/1/1\nmay/1/1\nmay/1/at/1\nscenarios/.yaml",
+    )
+)
+"""What tokens often hold, the likeliest last."""
+
+_SHAPE = re.compile(r"(fs[0-9]+)-([A-Za-z0-9_-]+)\Z")
+_LONGEST = 64 << 20
+_DIGEST, _HISTORY, _CHECKSUM = 8, 6, 3
+
+
+class TokenError(ValueError):
+    """What is no token, or no token of this version: one line for the user."""
+
+
+class Recipe(msgspec.Struct, frozen=True, kw_only=True):
+    """How to repeat a run. `sha256` and `history` are the beginnings of digests, in hex.
+
+    `scenario` is there where it has no file. `policy`, `profile`, `until` are None where they are the scenario's own;
+    `seed` is what the history tells, the choices decide.
+    """
+
+    file: str
+    sha256: str
+    scenario: Scenario | None = None
+    policy: Policy | None = None
+    until: int | None = None
+    seed: int | None = None
+    profile: Profile | None = None
+    choices: dict[str, int] = {}
+    history: str = ""
+
+
+class _Body(msgspec.Struct, array_like=True, omit_defaults=True, frozen=True):
+    """A token's content as it is packed."""
+
+    file: str
+    sha256: bytes
+    history: bytes
+    names: str = ""
+    numbers: tuple[int, ...] = ()
+    seed: int | None = None
+    policy: str | None = None
+    until: int | None = None
+    packed: bytes = b""
+    profile: str | None = None
+
+
+def pack(recipe: Recipe) -> str:
+    """The recipe as a token."""
+    body = _Body(
+        file=recipe.file,
+        sha256=bytes.fromhex(recipe.sha256)[:_DIGEST],
+        history=bytes.fromhex(recipe.history)[:_HISTORY],
+        names="\n".join(recipe.choices),
+        numbers=tuple(recipe.choices.values()),
+        seed=recipe.seed,
+        policy=None if recipe.policy is None else str(recipe.policy),
+        until=recipe.until,
+        profile=None if recipe.profile is None else str(recipe.profile),
+        packed=b"" if recipe.scenario is None else pack_scenario(recipe.scenario),
+    )
+    deflate = zlib.compressobj(9, zlib.DEFLATED, -15, zdict=WORDS.encode())
+    data = deflate.compress(msgspec.msgpack.encode(body)) + deflate.flush()
+    return f"{VERSION}-{_letters(_checksum(data) + data)}"
+
+
+def unpack(token: str) -> Recipe:
+    """What the token says. White space in it is no part of it. Raises TokenError."""
+    body = _body("".join(token.split()))
+    names = body.names.split("\n") if body.names else []
+    if len(names) != len(body.numbers):
+        raise TokenError("the replay token is damaged; copy the whole token")
+    try:
+        return Recipe(
+            file=body.file,
+            sha256=body.sha256.hex(),
+            scenario=unpack_scenario(body.packed) if body.packed else None,
+            policy=None if body.policy is None else Policy(body.policy),
+            until=body.until,
+            profile=None if body.profile is None else Profile(body.profile),
+            seed=body.seed,
+            choices=dict(zip(names, body.numbers, strict=True)),
+            history=body.history.hex(),
+        )
+    except (PackedError, ValueError) as error:
+        raise TokenError(f"this version of failsim cannot read the replay token: {error}") from None
+
+
+def _body(token: str) -> _Body:
+    shape = _SHAPE.match(token)
+    if shape is None:
+        raise TokenError(f"{_shown(token)} is not a replay token; expected '{VERSION}-' followed by letters and digits")
+    if shape[1] != VERSION:
+        raise TokenError(f"token format '{shape[1]}' is not supported; this version of failsim reads '{VERSION}'")
+    mistyped = f"{_shown(token)} is mistyped or cut off (wrong checksum); copy the whole token"
+    try:
+        data = base64.urlsafe_b64decode(shape[2] + "=" * (-len(shape[2]) % 4))
+    except binascii.Error:
+        raise TokenError(mistyped) from None
+    if _checksum(data[_CHECKSUM:]) != data[:_CHECKSUM] or _letters(data) != shape[2]:
+        raise TokenError(mistyped)
+    inflate = zlib.decompressobj(-15, zdict=WORDS.encode())
+    try:
+        return msgspec.msgpack.decode(inflate.decompress(data[_CHECKSUM:], _LONGEST), type=_Body)
+    except (zlib.error, msgspec.MsgspecError):
+        raise TokenError(f"{_shown(token)} does not describe a run; copy a token that failsim printed") from None
+
+
+def _letters(data: bytes) -> str:
+    return base64.urlsafe_b64encode(data).decode("ascii").rstrip("=")
+
+
+def _checksum(data: bytes) -> bytes:
+    return zlib.crc32(data).to_bytes(4, "big")[:_CHECKSUM]
+
+
+def _shown(token: str) -> str:
+    return f"'{token}'" if len(token) <= 24 else f"'{token[:20]}...'"

@@ -1,0 +1,1 @@
+"""Support for sweeps: confidence intervals and the resumable journal."""

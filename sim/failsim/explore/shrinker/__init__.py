@@ -1,0 +1,1 @@
+"""Test-case reduction for scenarios."""

@@ -1,0 +1,273 @@
+"""Proposals of smaller scenarios, one kind a function: each takes a document and lists others, the boldest first.
+
+A proposal may be nonsense: the loader says so, and nobody asks again. What it must not do is to depend on anything but
+the document, so that shrinking is deterministic.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+from copy import copy
+from typing import Any
+
+from failsim.explore.runs.pinned_scenario import Document, renumbered
+from failsim.scenario.times import UNITS, format_time, parse_time
+
+Where = tuple[str | int, ...]
+Proposals = Callable[[Document], list[Document]]
+
+NICE = [f"{number}{unit}" for unit in ("s", "min") for number in (1, 2, 5, 10, 20, 30)]
+"""Times that people write."""
+
+
+def without_runs_of_steps(document: Document) -> list[Document]:
+    """Half of the steps left out, a quarter, an eighth ... one."""
+    count = len(document["steps"])
+    found: list[list[int]] = []
+    size = count
+    while size:
+        for first in range(0, count, size):
+            found += [[*range(first), *range(first + size, count)]]
+        size //= 2
+    return [renumbered(document, kept) for kept in found]
+
+
+def without_pairs_of_steps(document: Document) -> list[Document]:
+    """Two steps left out that only go together, such as a crash and the boot after it."""
+    count = len(document["steps"])
+    return [
+        renumbered(document, [each for each in range(count) if each not in (one, other)])
+        for one in range(count)
+        for other in range(one + 1, count)
+    ]
+
+
+def without_a_node(document: Document) -> list[Document]:
+    """A node left out wherever it is named, its steps with it; or another in its place."""
+    nodes = document["cluster"]["nodes"]
+    found = []
+    for node in reversed(nodes):
+        steps = [place for place, step in enumerate(document["steps"]) if not _names(step, node)]
+        found.append(_without_name(renumbered(document, steps), node))
+        found += [_without_name(_renamed(document, node, other), None) for other in nodes if other != node]
+    return found
+
+
+def without_anything(document: Document) -> list[Document]:
+    """Each entry of each map and list left out, the largest first."""
+    places = [place for place in _places(document, ()) if not (place[0] == "steps" and len(place) == 2)]
+    places.sort(key=lambda place: (-_size(_at(document, place)), str(place)))
+    return [_without(document, place) for place in places]
+
+
+def one_registry(document: Document) -> list[Document]:
+    """What one node has, for every node."""
+    registry = document.get("registry") or {}
+    return [
+        {**document, "registry": {"all": {**registry.get("all", {}), **each}}}
+        for name, each in registry.items()
+        if name != "all" and isinstance(each, dict)
+    ]
+
+
+def one_command(document: Document) -> list[Document]:
+    """A step with one command of its several, and with fewer."""
+    found = []
+    for number, step in enumerate(document["steps"]):
+        commands = step.get("do")
+        if isinstance(commands, list):
+            found += [_with(document, ("steps", number, "do"), each) for each in commands]
+            found += [
+                _with(document, ("steps", number, "do"), [*commands[:each], *commands[each + 1 :]])
+                for each in range(len(commands))
+            ]
+    return found
+
+
+def simple_times(document: Document) -> list[Document]:
+    """All steps at nice times at once, then each time nicer, then later steps pulled nearer."""
+    steps = document["steps"]
+    found = []
+    for gap in (10_000_000, 1_000_000):
+        times = iter(range(gap, gap * (len(steps) + 2), gap))
+        nice = [{**step, "at": format_time(next(times))} if _is_time(step.get("at")) else step for step in steps]
+        found.append({**document, "steps": nice})
+    for place in _places(document, ()):
+        text = _at(document, place)
+        if _is_time(text) and place[-1] != "do" and "registry" not in place:
+            found += [_with(document, place, each) for each in _nicer(text)]
+    return [*found, *_nearer(document)]
+
+
+def _nearer(document: Document) -> Iterator[Document]:
+    steps = document["steps"]
+    times = [parse_time(step["at"]) if _is_time(step.get("at")) else None for step in steps]
+    known = sorted({time for time in times if time is not None})
+    for before, after in zip([0, *known], known, strict=False):
+        for gap in (0, *(parse_time(each) for each in NICE)):
+            if gap < after - before:
+                less = after - before - gap
+                yield {
+                    **document,
+                    "steps": [
+                        step if time is None or time < after else {**step, "at": format_time(time - less)}
+                        for step, time in zip(steps, times, strict=True)
+                    ],
+                }
+
+
+def bounds(document: Document) -> list[Document]:
+    """A window as one of its ends."""
+    return [
+        _with(document, place, end)
+        for place in _places(document, ())
+        if isinstance(_at(document, place), dict) and set(_at(document, place)) == {"between"}
+        for end in _at(document, place)["between"]
+    ]
+
+
+def simple_values(document: Document) -> list[Document]:
+    """Small numbers in registries and commands."""
+    found = []
+    for place in _places(document.get("registry") or {}, ("registry",)):
+        value = _at(document, place)
+        if len(place) == 4 and value not in (0, 1):
+            found += [_with(document, place, each) for each in (0, 1)]
+    for number, step in enumerate(document["steps"]):
+        command = step.get("do")
+        if isinstance(command, str):
+            for each in ("1", "2"):
+                found.append(_with(document, ("steps", number, "do"), re.sub(r" /d \S+", f" /d {each}", command)))
+            found.append(_with(document, ("steps", number, "do"), re.sub(r" /wait(:\S+)?", "", command)))
+    return found
+
+
+def in_order(document: Document) -> list[Document]:
+    """The steps in order of their times; what has none stays behind its predecessor."""
+    blocks: list[tuple[int, list[int]]] = []
+    for number, step in enumerate(document["steps"]):
+        if _is_time(step.get("at")) or not blocks:
+            blocks.append((parse_time(step["at"]) if _is_time(step.get("at")) else 0, [number]))
+        else:
+            blocks[-1][1].append(number)
+    order = [number for _, block in sorted(blocks, key=lambda each: each[0]) for number in block]
+    return [renumbered(document, order)]
+
+
+PASSES: tuple[Proposals, ...] = (
+    without_runs_of_steps,
+    without_a_node,
+    without_anything,
+    one_registry,
+    one_command,
+    without_pairs_of_steps,
+    in_order,
+    bounds,
+    simple_times,
+    simple_values,
+)
+
+
+def inversions(document: Document) -> int:
+    """How many steps stand behind one that is later."""
+    times = [parse_time(step["at"]) for step in document["steps"] if _is_time(step.get("at"))]
+    return sum(after < before for place, after in enumerate(times) for before in times[:place])
+
+
+def _is_time(value: Any) -> bool:
+    if not isinstance(value, str) or not value[:1].isdecimal():
+        return False
+    try:
+        parse_time(value)
+    except ValueError:
+        return False
+    return True
+
+
+def _nicer(text: str) -> list[str]:
+    """Nice times, then this one rounded to fewer units."""
+    time = parse_time(text)
+    rounded = [
+        format_time(each)
+        for unit in (UNITS["min"], 10 * UNITS["s"], UNITS["s"], 100 * UNITS["ms"], 10 * UNITS["ms"], UNITS["ms"])
+        for each in (time // unit * unit, -(-time // unit) * unit)
+    ]
+    return [each for each in dict.fromkeys([*NICE, *rounded]) if each != text and parse_time(each) > 0]
+
+
+def _names(step: Document, node: str) -> bool:
+    """Whether a step is about the node: by a field, or by a word of a command."""
+    commands = step.get("do", [])
+    lines = [commands] if isinstance(commands, str) else commands
+    return node in (step.get("on"), step.get("node")) or any(
+        re.search(rf"(?<!\w){re.escape(node)}(?!\w)", line) for line in lines
+    )
+
+
+def _renamed(value: Any, old: str, new: str) -> Any:
+    """The value with one node's name for another's; entries that fall together stand once."""
+    if isinstance(value, dict):
+        return {_renamed(key, old, new): _renamed(each, old, new) for key, each in value.items()}
+    if isinstance(value, list):
+        renamed = [_renamed(each, old, new) for each in value]
+        return [each for place, each in enumerate(renamed) if not isinstance(each, str) or each not in renamed[:place]]
+    if isinstance(value, str):
+        return re.sub(rf"(?<![\w.]){re.escape(old)}(?!\w)", lambda _: new, value)
+    return value
+
+
+def _without_name(value: Any, name: str | None) -> Any:
+    """The value without entries of that name."""
+    if isinstance(value, dict):
+        return {key: _without_name(each, name) for key, each in value.items() if key != name}
+    if isinstance(value, list):
+        return [_without_name(each, name) for each in value if each != name]
+    return value
+
+
+def _places(value: Any, above: Where) -> list[Where]:
+    """Every entry of every map and list below."""
+    entries: list[tuple[str | int, Any]]
+    if isinstance(value, dict):
+        entries = list(value.items())
+    elif isinstance(value, list):
+        entries = list(enumerate(value))
+    else:
+        return []
+    return [place for key, each in entries for place in ((*above, key), *_places(each, (*above, key)))]
+
+
+def _size(value: Any) -> int:
+    if isinstance(value, dict | list):
+        return 1 + sum(map(_size, value.values() if isinstance(value, dict) else value))
+    return 1
+
+
+def _at(value: Any, place: Where) -> Any:
+    for key in place:
+        value = value[key]
+    return value
+
+
+def _with(document: Any, place: Where, value: Any) -> Any:
+    """The document with another value at a place."""
+    if not place:
+        return value
+    changed = copy(document)
+    changed[place[0]] = _with(document[place[0]], place[1:], value)
+    return changed
+
+
+def _without(document: Any, place: Where) -> Any:
+    """The document without an entry; a map or list that it leaves empty goes too."""
+    changed = copy(document)
+    if len(place) == 1:
+        del changed[place[0]]
+        return changed
+    below = _without(document[place[0]], place[1:])
+    if below in ({}, []) and place[0] not in ("cluster", "steps", "nodes", "do", "resources", "groups"):
+        del changed[place[0]]
+    else:
+        changed[place[0]] = below
+    return changed

@@ -1,0 +1,164 @@
+"""What a smaller scenario must still show: a write's fate and cause, an expectation that fails, or an anomaly."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from failsim.history.fates import AnomalyKind, Cause, Fate
+from failsim.judge.fate import judge
+from failsim.judge.monitor import Monitor
+from failsim.judge.verdict import Verdict
+
+Expected = dict[str, Any]
+"""What stands under `expect:`."""
+
+
+class ShrinkError(ValueError):
+    """There is nothing to make smaller, or no way to: one line for the user."""
+
+
+class LostWrite(msgspec.Struct, frozen=True):
+    """A write of the label has this fate and this cause (`Fate` of any kind: the user may choose a kept one)."""
+
+    label: str
+    fate: Fate
+    cause: Cause | None
+
+    def shown_by(self, verdict: Verdict) -> bool:
+        """Whether the run shows it."""
+        return (self.fate, self.cause) in verdict.fates.get(self.label, ())
+
+    @property
+    def title(self) -> str:
+        """The scenario's title."""
+        return f"The write '{self.label}' is {self.fate}{f' ({self.cause})' if self.cause else ''}"
+
+    def expected(self, verdict: Verdict) -> Expected:
+        """What the scenario expects, so that it holds in this run of it."""
+        judged = verdict.fates[self.label]
+        fates = [str(fate) for fate in dict.fromkeys(fate for fate, _ in judged)]
+        causes = [str(cause) for cause in dict.fromkeys(cause for _, cause in judged) if cause is not None]
+        if not causes:
+            return {"writes": {self.label: _one(fates)}}
+        return {"writes": {self.label: {"fate": _one(fates), "cause": _one(causes)}}}
+
+    def story(self, verdict: Verdict) -> tuple[str, ...]:
+        """What became of the write."""
+        writes = [each for each in verdict.writes[self.label] if (each.fate, each.cause) == (self.fate, self.cause)]
+        return tuple(writes[0].why)
+
+
+class Failure(msgspec.Struct, frozen=True):
+    """An expectation fails with these words; `stated` is what the scenario expects."""
+
+    line: str
+    stated: dict[str, Any]
+
+    def shown_by(self, verdict: Verdict) -> bool:
+        """Whether the run shows it."""
+        return self.line in verdict.failures
+
+    @property
+    def title(self) -> str:
+        """The scenario's title."""
+        return f"An expectation fails: {self.line}"
+
+    def expected(self, _: Verdict) -> Expected:
+        """Nothing but what the scenario says already."""
+        return {}
+
+    def story(self, verdict: Verdict) -> tuple[str, ...]:
+        """What became of the first write that went wrong."""
+        return _first_story(verdict)
+
+
+class Anomalous(msgspec.Struct, frozen=True):
+    """The run has this anomaly, and none but of these kinds."""
+
+    kind: AnomalyKind
+    kinds: tuple[AnomalyKind, ...]
+
+    def shown_by(self, verdict: Verdict) -> bool:
+        """Whether the run shows it."""
+        kinds = {each.kind for each in verdict.anomalies}
+        return self.kind in kinds and kinds <= set(self.kinds)
+
+    @property
+    def title(self) -> str:
+        """The scenario's title."""
+        return f"The run has a {self.kind} anomaly"
+
+    def expected(self, verdict: Verdict) -> Expected:
+        """What the scenario expects, so that it holds in this run of it."""
+        return {"anomalies": sorted({str(each.kind) for each in verdict.anomalies})}
+
+    def story(self, verdict: Verdict) -> tuple[str, ...]:
+        """What became of the first write that went wrong."""
+        return _first_story(verdict)
+
+
+Target = LostWrite | Failure | Anomalous
+
+
+def step_of(verdict: Verdict, write: int) -> int:
+    """The step (from 0) that made a write."""
+    monitor = verdict.monitor
+    return monitor.commands[monitor.courses[write].event.command].step - 1
+
+
+def chosen(verdict: Verdict, stated: dict[str, Any], write: str | None) -> tuple[Target, int | None]:
+    """What to keep, and the step (from 0) of the write that it is about, to be labelled if it is not.
+
+    `write`: a label or an id. Without it, the first of: an expectation that fails, a write that the scenario expects to
+    be lost or stranded, an anomaly that it expects, any other lost write, any other anomaly. Raises ShrinkError.
+    """
+    if write is not None:
+        return _named(verdict, write)
+    if verdict.failures:
+        return Failure(verdict.failures[0], stated), None
+    expected = [label for label in verdict.begin.expect.writes if label in verdict.fates]
+    bad = {Fate.LOST, Fate.STRANDED}
+    for label in expected:
+        for fate, cause in verdict.fates[label]:
+            if fate in bad:
+                return LostWrite(label, fate, cause), None
+    kinds = tuple(sorted({each.kind for each in verdict.anomalies}))
+    if verdict.begin.expect.anomalies and not verdict.begin.expect.writes and kinds:
+        return Anomalous(kinds[0], kinds), None
+    for number in verdict.monitor.courses:
+        if judge(verdict.monitor, number).fate in bad:
+            return _of(verdict, number)
+    if kinds:
+        return Anomalous(kinds[0], kinds), None
+    raise ShrinkError("nothing to shrink: this run has no loss or failure; choose a write with --write LABEL")
+
+
+def _named(verdict: Verdict, write: str) -> tuple[Target, int | None]:
+    numbers = [number for number, each in enumerate_labels(verdict.monitor) if each == write]
+    if write.isdecimal() and int(write) in verdict.monitor.courses:
+        numbers = [int(write)]
+    if not numbers:
+        known = ", ".join(f"'{label}'" for label in verdict.fates) or "none"
+        raise ShrinkError(f"unknown write '{write}'; labels in this run: {known}")
+    return _of(verdict, numbers[0])
+
+
+def enumerate_labels(monitor: Monitor) -> list[tuple[int, str | None]]:
+    """Each write's id and label."""
+    return [(number, monitor.commands[course.event.command].label) for number, course in monitor.courses.items()]
+
+
+def _of(verdict: Verdict, write: int) -> tuple[Target, int | None]:
+    judged = judge(verdict.monitor, write)
+    label = verdict.monitor.commands[verdict.monitor.courses[write].event.command].label
+    return LostWrite(label or "write", judged.fate, judged.cause), step_of(verdict, write)
+
+
+def _first_story(verdict: Verdict) -> tuple[str, ...]:
+    return next((write.why for write in verdict.writes if write.cause is not None), ())
+
+
+def _one(words: list[str]) -> str | list[str]:
+    return words[0] if len(words) == 1 else words

@@ -1,0 +1,153 @@
+"""The files that somebody brings of a cluster: a folder, a `.zip` of one, or one file, by names with `/` in them.
+
+Without `cluster.json` anything may lie there, so only so many files are looked at.
+"""
+
+from __future__ import annotations
+
+import os
+import stat
+import zipfile
+from collections.abc import Callable
+from pathlib import Path
+
+from failsim.inventory.model import ClusterError
+from failsim.overwrite_guard import protect
+
+ABOUT = "cluster.json"
+LARGEST = 1 << 30
+"""Bytes of one file."""
+AT_MOST = 20_000
+"""Files of a folder without `cluster.json`."""
+EXPANSION, EXPANDS_FREELY = 200, 32 << 20
+"""A zip may expand to 200 times its size, or to 32 MiB if that is more."""
+
+_ENCRYPTED = 1
+
+BRING = "run the script from 'failsim collector' on a cluster node and use its output folder"
+
+Files = dict[str, Callable[[], bytes]]
+"""How each file is read, by its path: below the folder in which `cluster.json` lies, if there is one."""
+
+
+def is_collected(path: Path) -> bool:
+    """Whether it is a collected cluster by its looks, and no scenario: a folder, a `.zip`, a registry, or ours."""
+    return path.is_dir() or path.name.lower() == ABOUT or path.suffix.lower() in (".zip", ".reg", ".hiv")
+
+
+def files_of(path: Path) -> Files:
+    """The files that were brought. Raises ClusterError where there is none."""
+    if not path.exists():
+        raise ClusterError(f"{path}: file or folder not found; {BRING}")
+    protect(path)
+    if path.name.lower() == ABOUT:
+        path = path.parent
+    try:
+        if path.is_dir():
+            found = _in_folder(path)
+        elif _is_zip(path):
+            found = _in_zip(path)
+        else:
+            return {path.name: _reader(path)}
+    except OSError as error:
+        raise ClusterError(f"{path}: cannot be read ({error.strerror}); {BRING}") from None
+    homes = sorted((name.count("/"), name) for name in found if name.lower().rpartition("/")[2] == ABOUT)
+    if not found:
+        raise ClusterError(f"{path}: no files found; {BRING}")
+    if not homes and len(found) > AT_MOST:
+        raise ClusterError(f"{path}: too many files to search ({len(found):,}) and no {ABOUT}; {BRING}")
+    if not homes:
+        return {name: found[name] for name in sorted(found)}
+    home = homes[0][1][: -len(ABOUT)]
+    return {name[len(home) :]: found[name] for name in sorted(found) if name.startswith(home)}
+
+
+def _in_folder(folder: Path) -> Files:
+    found: Files = {}
+    top = folder.resolve()
+    for file in sorted(folder.rglob("*")):
+        name = file.relative_to(folder).as_posix()
+        if not Path(os.path.realpath(file)).is_relative_to(top):
+            protect(file, found=True)
+            found[name + "/" * file.is_dir()] = _leaves_folder
+        elif file.is_file():
+            protect(file, found=True)
+            found[name] = _reader(file)
+    return found
+
+
+def _leaves_folder() -> bytes:
+    raise ValueError("links that point outside the folder are skipped; copy the target into the folder")
+
+
+def _reader(file: Path) -> Callable[[], bytes]:
+    def read() -> bytes:
+        if file.is_char_device():
+            raise ValueError("expected a file, found a device")
+        if file.stat().st_size > LARGEST:
+            raise ValueError(f"the file is larger than {LARGEST >> 30} GiB")
+        return file.read_bytes()
+
+    return read
+
+
+def _is_zip(path: Path) -> bool:
+    """Whether it is a zip, or what is left of one."""
+    if not path.is_file():
+        return False
+    with path.open("rb") as file:
+        return file.read(4) == b"PK\x03\x04" or path.suffix.lower() == ".zip" or zipfile.is_zipfile(file)
+
+
+def _in_zip(path: Path) -> Files:
+    """Nothing is extracted to disk. Compress-Archive 1.0 separates names with backslashes, also those of folders."""
+    try:
+        archive = zipfile.ZipFile(path)
+    except (zipfile.BadZipFile, ValueError, NotImplementedError) as error:
+        raise _damaged(path, str(error)) from None
+    size = sum(info.file_size for info in archive.infolist())
+    if size > max(EXPANDS_FREELY, EXPANSION * path.stat().st_size):
+        raise ClusterError(
+            f"{path}: expands to {size >> 20:,} MiB, more than the limit of {EXPANSION} times its size; "
+            "if you trust it, extract it and use the folder"
+        )
+    entries: dict[str, zipfile.ZipInfo] = {}
+    for info in archive.infolist():
+        name = info.filename.replace("\\", "/")
+        parts = [part for part in name.split("/") if part not in ("", ".")]
+        if name.endswith("/") or not parts or parts[0] == "__MACOSX":
+            continue
+        if ".." in parts:
+            raise ClusterError(f"{path}: the entry '{name}' points outside the archive; zip the collected folder again")
+        if entries.setdefault("/".join(parts), info).CRC != info.CRC:
+            raise ClusterError(
+                f"{path}: the archive has two different entries named '{name}'; zip the collected folder again"
+            )
+    return {name: _extractor(path, archive, info) for name, info in entries.items()}
+
+
+def _extractor(path: Path, archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> Callable[[], bytes]:
+    def read() -> bytes:
+        if stat.S_ISLNK(info.external_attr >> 16):
+            raise ValueError("links in an archive are skipped; add the target to the archive")
+        if info.file_size > LARGEST:
+            raise ValueError(f"the file is larger than {LARGEST >> 30} GiB")
+        if info.flag_bits & _ENCRYPTED:
+            raise ClusterError(f"{path}: the archive is protected by a password; extract it and use the folder")
+        try:
+            with archive.open(info) as entry:
+                return entry.read(info.file_size + 1)  # without a size, a wrong header would lift the limits
+        except NotImplementedError:
+            raise ClusterError(
+                f"{path}: the compression method is not supported; extract it and use the folder"
+            ) from None
+        except Exception as error:  # each decompressor has errors of its own
+            raise _damaged(path, f"{info.filename}: {error}") from None
+
+    return read
+
+
+def _damaged(path: Path, why: str) -> ClusterError:
+    return ClusterError(
+        f"{path}: the archive is damaged or truncated ({why}); copy it again, or use the original folder"
+    )

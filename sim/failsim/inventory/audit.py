@@ -1,0 +1,510 @@
+"""What the next failover would undo today, and which settings of a cluster go their own way.
+
+Truth:    of a checkpointed key is what stands on the node where its resource is online: every change there is saved,
+          and every other node gets it when the resource comes online there.
+Copies:   a node keeps what it had when the resource left it. That is no finding: an edit is, and only the times of keys
+          tell one from the other. Without them a difference is called `differs`.
+Unknown:  where a node was not asked for a key, or a value was masked, nothing is claimed; which keys those are is said.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from datetime import datetime
+from enum import StrEnum
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from failsim.history import events
+from failsim.history.resource_types import service_of
+from failsim.inventory.archive import BRING
+from failsim.inventory.model import Cluster, ClusterError, Local, Resource, Unread, differ, same
+from failsim.inventory.reader import read_cluster
+from failsim.judge.cluster_commands import Tool
+from failsim.judge.command_line import Quoted
+from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Value, as_typed, diff
+from failsim.registry.placeholders import MASKED as MASKED  # noqa: PLC0414 - released under this name
+from failsim.syntax.quoting import TargetShell
+
+ONLINE, OFFLINE, WAITING, FAILED = "Online", "Offline", "WaitingToComeOnline", "Failed"
+NO_CHECKPOINTS = "checkpoints of "
+"""How the collector begins an entry of `missed` for a resource whose checkpoints it could not list."""
+FIRST_OF_WSFC = 6000
+"""The build of Server 2008, whose clusters have cmdlets."""
+SERVICES = KeyPath.parse(r"SYSTEM\ControlSet001\Services")
+
+
+class Kind(StrEnum):
+    """The kind of an audit finding. If several kinds apply, the first one is used."""
+
+    EDITED = "edited"
+    DIFFERS = "differs"
+    UNPROTECTED = "unprotected"
+    MISSING = "missing"
+    SHARED = "shared"
+    UNSETTLED = "unsettled"
+
+
+FAILING = (Kind.EDITED, Kind.MISSING)
+"""The kinds of finding that fail an audit."""
+
+
+class Finding(msgspec.Struct, frozen=True, kw_only=True):
+    """One finding of an audit.
+
+    `value`: the name of the registry value, or None if the finding is about the key itself.
+    `here`: the data on `node`. `truth`: the data on the node that it is compared with, normally the owner node.
+
+    `shell`: the shell that the commands of `advice` are written for; None if there are none.
+    """
+
+    kind: Kind
+    resource: str | None
+    key: KeyPath
+    value: str | None = None
+    node: str | None = None
+    here: Value | None = None
+    truth: Value | None = None
+    why: str
+    advice: tuple[str, ...] = ()
+    shell: TargetShell | None = None
+
+    def to_json(self) -> dict[str, Any]:
+        return {
+            "kind": str(self.kind),
+            "resource": self.resource,
+            "key": as_typed(self.key),
+            "value": self.value,
+            "node": self.node,
+            "here": None if self.here is None else self.here.to_json(),
+            "truth": None if self.truth is None else self.truth.to_json(),
+            "why": self.why,
+            "advice": list(self.advice),
+            "shell": None if self.shell is None else str(self.shell),
+        }
+
+
+class Coverage(msgspec.Struct, frozen=True):
+    """A collected key, whether a checkpoint covers it (`held`), and the nodes on which it differs.
+
+    `values`: the number of values under the key. If the key is not checkpointed, checkpointed subkeys are not counted.
+    `differs`: the nodes with a finding. `unknown`: the nodes on which the key was not collected.
+    """
+
+    resource: str | None
+    key: KeyPath
+    held: bool
+    values: int
+    differs: tuple[str, ...] = ()
+    unknown: tuple[str, ...] = ()
+
+    def to_json(self) -> dict[str, Any]:
+        return {
+            "resource": self.resource,
+            "key": as_typed(self.key),
+            "checkpoint": self.held,
+            "values": self.values,
+            "differs_on": list(self.differs),
+            "not_collected_on": list(self.unknown),
+        }
+
+
+class Audit(msgspec.Struct, frozen=True):
+    """The result of an audit: the findings, the keys that checkpoints cover, and anything that could not be checked.
+
+    `inconclusive`: the gaps that could hide an edit: nodes or checkpointed keys that were not read, and exports of one
+    node that disagree.
+    """
+
+    cluster: str
+    findings: tuple[Finding, ...]
+    unread: tuple[Unread, ...] = ()
+    missed: tuple[str, ...] = ()
+    coverage: tuple[Coverage, ...] = ()
+    inconclusive: tuple[str, ...] = ()
+
+    @property
+    def passed(self) -> bool:
+        """True if there is no `edited` or `missing` finding and `inconclusive` is empty.
+
+        Findings of other kinds leave this true, but make `exit_code` 3.
+        """
+        return self.exit_code != 1 and not self.inconclusive
+
+    @property
+    def exit_code(self) -> int:
+        """0 (pass), 1 (an `edited` or `missing` finding), or 3 (other findings only, or incomplete data)."""
+        if any(finding.kind in FAILING for finding in self.findings):
+            return 1
+        return 3 if self.findings or self.inconclusive else 0
+
+    @property
+    def reasons(self) -> tuple[str, ...]:
+        """Why the result is not PASS: one line for each finding and each gap in the data. Empty for PASS."""
+        return (*(finding.why for finding in self.findings), *self.inconclusive)
+
+    def __repr__(self) -> str:
+        verdict, count = {0: "PASS", 1: "FAIL", 3: "INCONCLUSIVE"}[self.exit_code], len(self.findings)
+        of = f" of {self.cluster!r}" if self.cluster else ""
+        return f"<audit{of}: {verdict}; {count} finding{'s' * (count != 1)}>"
+
+    def to_json(self) -> dict[str, Any]:
+        return {
+            "cluster": self.cluster,
+            "passed": self.passed,
+            "findings": [finding.to_json() for finding in self.findings],
+            "unread": [{"file": each.file, "why": each.why} for each in self.unread],
+            "missed": list(self.missed),
+            "coverage": [each.to_json() for each in self.coverage],
+            "inconclusive": list(self.inconclusive),
+        }
+
+
+def audit(path: str | Path) -> Audit:
+    """Find the registry changes that the next failover would revert in a collected cluster.
+
+    `path` is the collector's output folder, or a `.zip` of it. Raises ClusterError if it cannot be read.
+    """
+    return audited(read_cluster(path))
+
+
+def audited(cluster: Cluster) -> Audit:
+    """The findings: resource by resource, then what no checkpoint covers. Raises ClusterError without a registry."""
+    if not any(local.tops or local.absent for local in cluster.registry.values()):
+        first = next((as_typed(key) for each in cluster.resources for key in each.checkpoints), r"HKLM\SOFTWARE\...")
+        example = _export(_tool(cluster), first, f"{cluster.nodes[0].name}-1.reg") or "reg export"
+        raise ClusterError(
+            f"{cluster.name or 'the cluster'}: no registry data found for any node; export "
+            f"the checkpointed keys on each node (for example, '{example}'), or {BRING}"
+        )
+    found: list[Finding] = []
+    for resource in cluster.resources:
+        for key in resource.checkpoints:
+            found += _checkpointed(cluster, resource, key)
+    found += _shared(cluster)
+    bare = outside_checkpoints(cluster)
+    for top, owner in outside(cluster):
+        found += _unprotected(cluster, bare, top, owner)
+    shell = _tool(cluster).shell
+    found = [replace(each, shell=each.shell or shell) if each.advice else each for each in found]
+    if cluster.conflicts():
+        found = [finding for finding in found if not _is_disputed(cluster, finding)]
+    order = list(Kind)
+    found.sort(key=lambda finding: order.index(finding.kind))  # stable: the worst kind first
+    coverage = tuple(_coverage(cluster, bare, found))
+    missed = (*cluster.missed, *_gaps(cluster, coverage))
+    return Audit(cluster.name, tuple(found), cluster.unread, missed, coverage, tuple(_inconclusive(cluster, coverage)))
+
+
+def _is_disputed(cluster: Cluster, finding: Finding) -> bool:
+    """Whether the finding compares a value on which two exports of a node disagree."""
+    resource = next((each for each in cluster.resources if each.name == finding.resource), None)
+    nodes = cluster.registry if resource is None else (finding.node, cluster.host(resource))
+    return any(
+        (finding.key, finding.value) in cluster.registry[node].disputed for node in nodes if node in cluster.registry
+    )
+
+
+def _inconclusive(cluster: Cluster, coverage: tuple[Coverage, ...]) -> Iterator[str]:
+    """Why the audit cannot pass, even without a finding."""
+    unread = {node for each in coverage if each.held for node in each.unknown}
+    for node, local in cluster.registry.items():
+        if not (local.tops or local.absent):
+            yield f"The registry of {node} was not read. Collect it again."
+        elif node in unread:
+            yield f"Some checkpointed keys were not read on {node}. Collect them again."
+    for each in cluster.missed:
+        if each.startswith(NO_CHECKPOINTS):
+            yield f"The {each.partition(': ')[0]} could not be listed. Collect the cluster again."
+    for conflict in cluster.conflicts():
+        yield f"{conflict}. Remove the outdated export."
+
+
+def _coverage(cluster: Cluster, bare: dict[str, KeyTree], found: list[Finding]) -> Iterator[Coverage]:
+    """What checkpoints hold, resource by resource, then what none does."""
+    differs: dict[KeyPath, dict[str, None]] = {}
+    for finding in found:
+        if finding.node is not None and finding.value is not None:
+            for depth in range(1, len(finding.key) + 1):
+                differs.setdefault(KeyPath(finding.key.names[:depth]), {})[finding.node] = None
+    whole = {node: local.tree for node, local in cluster.registry.items()}
+    places: list[tuple[Resource | None, KeyPath, bool]]
+    places = [(resource, key, True) for resource in cluster.resources for key in resource.checkpoints]
+    places += [(resource, top, False) for top, resource in outside(cluster)]
+    for resource, key, held in places:
+        host = "" if resource is None else cluster.host(resource)
+        owners = tuple(cluster.registry) if resource is None else cluster.owners(resource)
+        asked = [node for node in owners if node in cluster.registry and cluster.registry[node].known(key)]
+        first = host if host in asked else asked[0] if asked else None
+        tree = None if first is None else (whole if held else bare)[first].at(key)
+        yield Coverage(
+            resource=None if resource is None else resource.name,
+            key=key,
+            held=held,
+            values=0 if tree is None else tree.count_values(),
+            differs=tuple(differs.get(key, ())),
+            unknown=tuple(node for node in owners if node not in asked),
+        )
+
+
+def _gaps(cluster: Cluster, coverage: tuple[Coverage, ...]) -> Iterator[str]:
+    """What is not known of checkpointed keys: a node of which there is nothing is named once."""
+    nothing = [node for node, local in cluster.registry.items() if not (local.tops or local.absent)]
+    for node in nothing:
+        if not any(same(each[: len(node)], node) for each in cluster.missed):
+            yield f"{node}: no registry data was collected"
+    for each in coverage:
+        nodes = [node for node in each.unknown if node not in nothing]
+        if each.held and nodes:
+            yield f"{as_typed(each.key)} ({each.resource}): not collected on {', '.join(nodes)}"
+
+
+def _checkpointed(cluster: Cluster, resource: Resource, key: KeyPath) -> Iterator[Finding]:
+    host = cluster.host(resource)
+    here = cluster.registry.get(host)
+    if resource.state != ONLINE or not host:
+        told = (
+            f"{resource.name} is {resource.state.lower()}"
+            if resource.state
+            else f"The state of {resource.name} is unknown"
+        )
+        tool = _tool(cluster)
+        backup = _export(tool, as_typed(key), "before.reg")
+        failed = resource.state == FAILED
+        start = () if backup is None else (backup,) if failed else (backup, tool.online(resource.name))
+        known = bool(resource.state and host)
+        yield Finding(
+            kind=Kind.UNSETTLED,
+            resource=resource.name,
+            key=key,
+            node=host or None,
+            why=f"{told}, so its saved checkpoint cannot be verified. When the resource comes online, the checkpoint "
+            f"overwrites {as_typed(key)}, and any unsaved changes are lost."
+            + (" Find out why it failed before you start it." if failed else ""),
+            advice=start if known else ("Get-ClusterResource | ConvertTo-Json | Out-File resources.json",),
+            shell=None if known else TargetShell.POWERSHELL,
+        )
+        return
+    if here is None or not here.known(key):
+        return
+    truth = here.key(key)
+    if truth is None:
+        yield Finding(
+            kind=Kind.MISSING,
+            resource=resource.name,
+            key=key,
+            node=host,
+            why=(
+                f"{resource.name} has a checkpoint for {as_typed(key)}, but that key does not exist on the owner "
+                f"node, {host}. The checkpoint saves nothing. If the key is needed, create it on {host} while "
+                f"{resource.name} is online. Otherwise, remove the checkpoint."
+            ),
+            advice=(_tool(cluster).remove(resource.name, key),),
+        )
+        return
+    for node in cluster.owners(resource):
+        local = cluster.registry.get(node)
+        copy = None if local is None or same(node, host) or not local.known(key) else local.key(key)
+        if local is not None and copy is not None:  # a node without the key never hosted the resource
+            yield from _elsewhere(cluster, resource, key, (host, truth), (node, local, copy))
+
+
+def _elsewhere(
+    cluster: Cluster, resource: Resource, key: KeyPath, host: tuple[str, KeyTree], other: tuple[str, Local, KeyTree]
+) -> Iterator[Finding]:
+    """What another node has instead of what stands on the host."""
+    (owner, truth), (node, local, copy) = host, other
+    (left, attempts), since = _left(cluster, resource.name, node), cluster.states_since
+    for path, name, here, right in _differences(copy, truth):
+        place = KeyPath((*key.names, *path))
+        written = local.written_at(place)
+        if written is not None and left is not None and written <= left:
+            continue  # what it had when the resource left it
+        restored = written is not None and any(begin <= written <= end for begin, end in attempts)
+        edited = written is not None and written > (left or since or written) and not restored
+        what = _named(place, name)
+        why = (
+            f"{what} is different on {node}. This is either an edit or an old copy from when {resource.name} last "
+            "ran there"
+        )
+        if edited:
+            assert written is not None, "an edit has a time"
+            theirs, when = cluster.registry[owner].written_at(place), _moment(written)
+            why = f"{what} was changed on {node} while {resource.name} was not running there (key last written {when})"
+            if theirs is None or theirs > (left or since or theirs):  # a key has a time, its values have none
+                why = (
+                    f"{what} is different on {node}. The key was last written while {resource.name} was not running "
+                    "there "
+                    f"({when}), but it may also have been changed on {owner}. Check which value is correct"
+                )
+        yield Finding(
+            kind=Kind.EDITED if edited else Kind.DIFFERS,
+            resource=resource.name,
+            key=place,
+            value=name,
+            node=node,
+            here=here,
+            truth=right,
+            why=(
+                f"{why}. When {resource.name} comes online on {node}, the cluster overwrites it with the copy from "
+                f"{owner}."
+            ),
+            advice=_typed(_tool(cluster), owner, place, name, here),
+        )
+
+
+def _left(cluster: Cluster, resource: str, node: str) -> tuple[datetime | None, list[tuple[datetime, datetime]]]:
+    """When the resource last stopped running on the node (None: not in the log), and the failed moves there since.
+
+    A node that crashes logs no end of it: then it has left when it turns up elsewhere. A move that never reached Online
+    does not count as running there, but its restore may have written keys, so each is returned as a span of time.
+    """
+    left: datetime | None = None
+    attempts: list[tuple[datetime, datetime]] = []
+    running, last = True, None  # before the log begins, it may have run there
+    for change in (each for each in cluster.states if same(each.resource, resource)):
+        if not same(change.node, node):
+            if running and left is not None and last is not None and last.state == ONLINE:
+                left = change.time
+            # The node's own log may not reach back to an event before `states_since`.
+            running = left is None and cluster.states_since is not None and change.time < cluster.states_since
+        elif change.state == ONLINE or (running and change.state != WAITING):
+            left, attempts, running = change.time, [], change.state != OFFLINE
+        elif last is not None and change.state not in (OFFLINE, WAITING):
+            attempts.append((last.time, change.time))
+        last = change
+    return left, attempts
+
+
+Difference = tuple[tuple[str, ...], str | None, Value | None, Value | None]
+"""The key's names, the value (None: the key itself), its data in the one tree and in the other."""
+
+
+def _differences(copy: KeyTree, truth: KeyTree) -> Iterator[Difference]:
+    """What differs, but for classes, for nulls at the end of texts, and for secrets that cannot be compared."""
+    for change in diff(copy, truth):
+        if change.name is None:
+            created = change.kind is ChangeKind.CREATED
+            key = (truth if created else copy).at(change.path)
+            if key is not None and not key.values and not key.keys and (copy.at(change.path) is None) == created:
+                yield change.path, None, None, None
+        elif differ(change.before, change.after):
+            yield change.path, change.name, change.before, change.after
+
+
+def _shared(cluster: Cluster) -> Iterator[Finding]:
+    """Two resources of different groups save the same keys, and each restores its own state of them."""
+    held = sorted((key, number) for number, resource in enumerate(cluster.resources) for key in resource.checkpoints)
+    for at, (key, number) in enumerate(held):
+        for below, other in held[at + 1 :]:
+            if not key.covers(below):
+                break
+            one, two = cluster.resources[number], cluster.resources[other]
+            if not same(one.group, two.group):
+                yield Finding(
+                    kind=Kind.SHARED,
+                    resource=one.name,
+                    key=below,
+                    why=f"{one.name} and {two.name} are in different roles, but both have a checkpoint that covers "
+                    f"{as_typed(below)}. When one comes online, it can revert changes that the other saved.",
+                    advice=(_tool(cluster).remove(two.name, below),),
+                )
+
+
+def outside_checkpoints(cluster: Cluster) -> dict[str, KeyTree]:
+    """What was collected of each node and no checkpoint holds."""
+    covered = {key for resource in cluster.resources for key in resource.checkpoints}
+    return {node: _without(local.tree, covered) for node, local in cluster.registry.items()}
+
+
+def outside(cluster: Cluster) -> list[tuple[KeyPath, Resource | None]]:
+    """The collected keys that lie in no checkpoint, and whose they are."""
+    covered = {key for resource in cluster.resources for key in resource.checkpoints}
+    tops: list[KeyPath] = []
+    for top in sorted({top for local in cluster.registry.values() for top in local.tops}):
+        if not (tops and tops[-1].covers(top)) and not any(key.covers(top) for key in covered):
+            tops.append(top)
+    return [(top, _of(cluster, top)) for top in tops]
+
+
+def _unprotected(
+    cluster: Cluster, bare: dict[str, KeyTree], top: KeyPath, resource: Resource | None
+) -> Iterator[Finding]:
+    """What was collected of several nodes, differs between them, and no checkpoint covers."""
+    owners = tuple(cluster.registry) if resource is None else cluster.owners(resource)
+    asked = [node for node in owners if node in cluster.registry and cluster.registry[node].known(top)]
+    host = "" if resource is None else cluster.host(resource)
+    one = host if host in asked else asked[0] if asked else ""
+    for other in asked:
+        if other != one:
+            yield from _own_way(_tool(cluster), resource, top, (one, bare[one].at(top)), (other, bare[other].at(top)))
+
+
+def _own_way(
+    tool: Tool,
+    resource: Resource | None,
+    top: KeyPath,
+    one: tuple[str, KeyTree | None],
+    other: tuple[str, KeyTree | None],
+) -> Iterator[Finding]:
+    (host, truth), (node, copy) = one, other
+    for path, name, here, right in _differences(copy or EMPTY, truth or EMPTY):
+        place = KeyPath((*top.names, *path))
+        yield Finding(
+            kind=Kind.UNPROTECTED,
+            resource=None if resource is None else resource.name,
+            key=place,
+            value=name,
+            node=node,
+            here=here,
+            truth=right,
+            why=f"{_named(place, name)} differs between {host} and {node}, and no checkpoint covers it. After a "
+            "failover, the service uses the other node's setting.",
+            advice=_typed(tool, node, place, name, right),
+        )
+
+
+def _of(cluster: Cluster, key: KeyPath) -> Resource | None:
+    """The resource whose service has that key: by the service's name, or by a checkpoint below the key."""
+    for resource in cluster.resources:
+        service = service_of(resource.type, resource.parameters.get)
+        if service and "\\" not in service and (SERVICES / service).covers(key):
+            return resource
+    near = [each for each in cluster.resources if any(key.covers(held) for held in each.checkpoints)]
+    return near[0] if len(near) == 1 else None
+
+
+def _without(tree: KeyTree, covered: set[KeyPath]) -> KeyTree:
+    for key in covered:
+        if tree.at(key) is not None:
+            tree = tree.without_key(key)
+    return tree
+
+
+def _tool(cluster: Cluster) -> Tool:
+    """What is typed to a cluster of its age."""
+    builds = [node.build for node in cluster.nodes if node.build]
+    return Tool("nt4" if builds and min(builds) < FIRST_OF_WSFC else "wsfc")
+
+
+def _export(tool: Tool, key: str, file: str) -> str | None:
+    return tool.writer.program("reg export", Quoted(key), Quoted(file, optional=True))
+
+
+def _typed(tool: Tool, node: str, key: KeyPath, name: str | None, data: Value | None) -> tuple[str, ...]:
+    """The command that gives a node that data; none where it cannot be typed, or is a secret."""
+    kind = events.Change.DELETE if data is None else events.Change.SET
+    event = events.Write(id=0, at=0, node=node, write=0, command=0, key=key, value=name, change=kind, data=data)
+    command = tool.edit(event, node)
+    return () if command is None else (command,)
+
+
+def _named(key: KeyPath, name: str | None) -> str:
+    return as_typed(key) if name is None else f"{as_typed(key)} : {name or '(default)'}"
+
+
+def _moment(time: datetime) -> str:
+    return f"{time:%Y-%m-%d %H:%M} UTC"

@@ -1,0 +1,407 @@
+r"""What a folder without `cluster.json` tells of a cluster: printed objects, a cluster database, and registries.
+
+It comes to the same document that the collector writes. Whose registry a file is of, its folder or the beginning of its
+name tells (`NODE1/...`, `NODE1-spooler.hiv`, `NODE1_reg_Cluster.hiv`); support bundles are called so too.
+
+Database: `HKLM\Cluster`, saved or exported, or `HKLM\0.Cluster` of a disk witness. It holds what an administrator asked
+          for, not who owns what today. Of its secrets nothing is read.
+Owners:   of a resource are those of `Get-ClusterOwnerNode`; a name that is cut off is left out, and said.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+from pathlib import PurePosixPath
+from typing import Any
+
+from failsim.inventory import json_values
+from failsim.inventory.archive import BRING, Files
+from failsim.inventory.cmdlet_output import Row, is_cut, rows_of
+from failsim.inventory.model import ClusterError, Unread, same
+from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, RegTextError, apply_reg, import_reg, read_hive, upcase
+from failsim.registry.files import with_end, without_classes
+from failsim.registry.hive import SIGNATURE
+
+Entries = dict[str, dict[str, Any]]
+"""What is told of each, by its name as Windows compares it."""
+
+DATABASES = (KeyPath(("Cluster",)), KeyPath(("0.Cluster",)))
+
+FOREIGN = (".log", ".evtx", ".evt", ".etl", ".zip", ".dmp", ".exe", ".dll", ".ps1", ".htm", ".html", ".mht")
+"""What bundles hold besides, and is not read."""
+
+OF_REGSYNC = (4, 5, "4", "5")
+"""The major versions of Windows whose checkpoints certainly stand under `RegSync`, up to Server 2003."""
+
+NEEDED = {
+    "resources": "Get-ClusterResource",
+    "nodes": "Get-ClusterNode",
+    "checkpoints": "Get-ClusterCheckpoint",
+}
+"""Without which nothing can be said, and what tells it."""
+
+FEW = 12
+"""So many files of which nothing was taken are told one by one."""
+
+UNREADABLE = (ValueError, OSError, EOFError, RuntimeError, NotImplementedError)
+"""What reading a file of any kind may end with."""
+
+_HEADER = re.compile(rb"(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?\s*(?:Windows Registry Editor|REGEDIT4)")
+
+
+class Told:
+    """What several files tell, together. The first that says something of an object is believed."""
+
+    def __init__(self) -> None:
+        self.cluster = ""
+        self.quorum: dict[str, Any] = {}
+        self.nodes: Entries = {}
+        self.groups: Entries = {}
+        self.resources: Entries = {}
+        self.cut: dict[str, None] = {}
+        self.lists_checkpoints = False
+        """Whether anything has told which checkpoints there are, if only that there are none."""
+        self.lists_nodes = False
+        """Whether all nodes are known, not only those that own something."""
+
+    def cut_checkpoint(self) -> str:
+        """A checkpointed key that nobody has told whole, with its resource; nothing where there is none."""
+        keys = [
+            upcase(json_values.text(key))
+            for each in self.resources.values()
+            for key in each.get("RegistryCheckpoints", [])
+        ]
+        cut = (each for each in self.cut if "\\" in each)
+        return next((each for each in cut if not any(key.startswith(upcase(each.rstrip("….\\"))) for key in keys)), "")
+
+    def document(self) -> dict[str, Any]:
+        """What a `cluster.json` would say."""
+        return {
+            "cluster": self.cluster,
+            "nodes": list(self.nodes.values()),
+            "groups": list(self.groups.values()),
+            "resources": list(self.resources.values()),
+            "quorum": self.quorum,
+            "missed": [
+                f"the name '{each}' is truncated; export the list again with ConvertTo-Json"
+                for each in self.cut
+                if "\\" not in each
+            ],
+        }
+
+    def take_printed(self, data: bytes, name: str) -> None:
+        """What a cmdlet has written. Raises ValueError for what tells nothing of a cluster."""
+        if not data.strip() and "checkpoint" in name.lower():
+            self.lists_checkpoints = True  # it printed nothing: there are none
+            return
+        taken = [self._take(row) for row in rows_of(data)]
+        if not any(taken):
+            raise ValueError("no nodes, groups, resources or checkpoints found in the file")
+
+    def take_database(self, tree: KeyTree) -> None:
+        """The tree of `HKLM\\Cluster`."""
+        nodes = {name: _plain(each, "NodeName") for name, each in _below(tree, "Nodes")}
+        for name, each in _below(tree, "Nodes"):
+            self._listed_node({"Name": nodes[name], "Build": _plain(each, "BuildNumber")})
+            self.lists_checkpoints |= _plain(each, "MajorVersion") in OF_REGSYNC
+        self.cluster = self.cluster or str(_plain(tree, "ClusterName") or "")
+        names = {upcase(guid): str(_plain(each, "Name") or "") for guid, each in _below(tree, "Resources")}
+        group_of: dict[str, Any] = {}
+        for _, each in _below(tree, "Groups"):
+            name = _plain(each, "Name")
+            preferred = [nodes.get(str(one), "") for one in _several(each, "PreferredOwners")]
+            self._entry(self.groups, name, PreferredOwners=[one for one in preferred if one])
+            group_of |= {upcase(guid): name for guid in _several(each, "Contains")}
+        for guid, each in _below(tree, "Resources"):
+            if upcase(guid) not in group_of:
+                continue  # left over from a deletion
+            keys = each.at(("RegSync",))
+            self.lists_checkpoints |= keys is not None
+            self._entry(
+                self.resources,
+                names[upcase(guid)],
+                Type=_plain(each, "Type"),
+                OwnerGroup=group_of[upcase(guid)],
+                RegistryCheckpoints=[] if keys is None else [_plain(keys, name) for name, _ in keys.values.items()],
+                DependsOn=[names[upcase(one)] for one in _several(each, "DependsOn") if upcase(one) in names],
+                Parameters=_parameters(each.at(("Parameters",))),
+                Properties={name: _plain(each, name) for name, _ in each.values.items()},
+            )
+
+    # --- rows
+
+    def _take(self, row: Row) -> bool:
+        """Whether it says something, by the properties that it has."""
+        row = {"".join(name.split()).lower(): value for name, value in row.items()}
+        self.cluster = self.cluster or self._name(row.get("cluster"))
+        if "quorumresource" in row:
+            self.quorum = {
+                "Resource": self._name(row["quorumresource"]),
+                "Type": json_values.text(row.get("quorumtype")),
+            }
+            return True
+        if "dependencyexpression" in row:
+            return self._more(row["resource"], "DependsOn", row["dependencyexpression"])
+        if "clusterobject" in row:
+            return self._more(row["clusterobject"], "PossibleOwners", _listed(row.get("ownernodes")))
+        if "object" in row and "value" in row:
+            return self._parameter(row)
+        if "status" in row and "node" in row:  # `cluster resource`, `cluster group` and `cluster node`
+            told = {**row, "ownernode": row["node"], "state": row["status"]}
+            if "resource" in row:
+                return self._resource({**told, "name": row["resource"]})
+            if "group" in row:
+                return self._group({**told, "name": row["group"]})
+            return self._listed_node({"Name": row["node"], "State": row["status"]})
+        if "resource" in row and "name" in row:
+            return self._checkpoint(row)
+        if not row.get("name"):
+            return False
+        if row.keys() & {"ownergroup", "resourcetype", "registrycheckpoints"}:
+            return self._resource(row)
+        if "ownernode" in row:
+            return self._group(row)
+        others = {"role", "metric", "address", "network"}  # a network is up too
+        up = json_values.text(row.get("state"), json_values.NODE_STATES) in json_values.NODE_STATES.values()
+        if up and row.keys() & {"id", "nodeweight", "buildnumber"} and not row.keys() & others:
+            return self._listed_node({"Name": row["name"], "State": row["state"], "Build": row.get("buildnumber")})
+        return False
+
+    def _name(self, given: Any) -> str:
+        """An object's name; nothing where it is cut off, which is noted."""
+        found = json_values.text(given)
+        if is_cut(found):
+            self.cut[found] = None
+            return ""
+        return found
+
+    def _entry(self, where: Entries, name: Any, **told: Any) -> bool:
+        """Add to what is known of an object; what says nothing takes no place."""
+        found = self._name(name)
+        if not found:
+            return False
+        entry = where.setdefault(upcase(found), {"Name": found})
+        for key, value in told.items():
+            if value not in (None, "", [], {}):
+                entry.setdefault(key, value)
+        return True
+
+    def _listed_node(self, told: dict[str, Any]) -> bool:
+        """A node of a list of all, whose order is that of the cluster."""
+        self.lists_nodes = True
+        known = self.nodes.pop(upcase(json_values.text(told["Name"])), {})
+        return self._node({**known, **{key: value for key, value in told.items() if value is not None}})
+
+    def _node(self, told: dict[str, Any]) -> bool:
+        return self._entry(self.nodes, told.pop("Name", None), **told)
+
+    def _owner(self, given: Any) -> str:
+        """The node that is named as an owner; it is a node of the cluster."""
+        if isinstance(given, dict):
+            inner = {key.lower(): value for key, value in given.items()}
+            self._node({"Name": inner.get("name"), "State": inner.get("state"), "Build": inner.get("buildnumber")})
+        elif given:
+            self._node({"Name": given})
+        return self._name(given)
+
+    def _group(self, row: Row) -> bool:
+        preferred = _listed(row.get("preferredowners"))
+        owner = self._owner(row.get("ownernode"))
+        return self._entry(self.groups, row["name"], OwnerNode=owner, State=row.get("state"), PreferredOwners=preferred)
+
+    def _resource(self, row: Row) -> bool:
+        self.lists_checkpoints |= "registrycheckpoints" in row
+        group = row.get("ownergroup") or row.get("group")
+        if isinstance(group, dict):
+            self._group({"name": None, **{key.lower(): value for key, value in group.items()}})
+        self._entry(self.groups, group, OwnerNode=self._owner(row.get("ownernode")))
+        return self._entry(
+            self.resources,
+            row["name"],
+            OwnerGroup=self._name(group),
+            State=row.get("state"),
+            Type=self._name(row.get("resourcetype") or row.get("type")),
+            RegistryCheckpoints=_listed(row.get("registrycheckpoints")),
+        )
+
+    def _checkpoint(self, row: Row) -> bool:
+        """One of a registry key: those of cryptographic keys name their provider."""
+        if isinstance(row["resource"], dict):
+            self._resource({"name": None, **{key.lower(): value for key, value in row["resource"].items()}})
+        self.lists_checkpoints = True
+        key = json_values.text(row["name"])
+        if json_values.text(row.get("key")) or "\\" not in key:
+            return True
+        if not self._name(row["resource"]):
+            self.cut[f"{key}…"] = None  # whose it is was cut off
+            return True
+        return self._more(row["resource"], "RegistryCheckpoints", [self._name(key)])
+
+    def _more(self, name: Any, what: str, told: Any) -> bool:
+        """Something of a resource; what another object has is of no use here."""
+        if isinstance(told, str):
+            told = [self._name(told)]
+        if not self._entry(self.resources, name):
+            return False
+        entry = self.resources[upcase(json_values.text(name))]
+        entry[what] = [*entry.get(what, []), *(each for each in told if each and each not in entry.get(what, []))]
+        return True
+
+    def _parameter(self, row: Row) -> bool:
+        if self._entry(self.resources, row["object"]) and not is_cut(json_values.text(row.get("name"))):
+            entry = self.resources[upcase(json_values.text(row["object"]))]
+            entry.setdefault("Parameters", {}).setdefault(json_values.text(row["name"]), row["value"])
+        return True
+
+
+def _listed(given: Any) -> list[Any]:
+    """A list; printed in braces it may be one too."""
+    if isinstance(given, str) and re.fullmatch(r"\{.*\}", given):
+        return [each for each in given[1:-1].split(", ") if each]
+    return json_values.entries(given)
+
+
+# --- the database -----------------------------------------------------------------------------------------------
+
+
+def is_database(tree: KeyTree) -> bool:
+    """Whether it is what lies below `HKLM\\Cluster`."""
+    return all(tree.at((name,)) is not None for name in ("Nodes", "Groups", "Resources"))
+
+
+def _below(tree: KeyTree, name: str) -> Iterator[tuple[str, KeyTree]]:
+    found = tree.at((name,))
+    return iter(() if found is None else found.keys.items())
+
+
+def _plain(tree: KeyTree, name: str) -> Any:
+    value = tree.value(name)
+    return None if value is None else with_end(value).plain()
+
+
+def _several(tree: KeyTree, name: str) -> list[str]:
+    found = _plain(tree, name)
+    return (
+        [str(each) for each in found] if isinstance(found, list | tuple) else [found] if isinstance(found, str) else []
+    )
+
+
+def _parameters(tree: KeyTree | None) -> dict[str, Any]:
+    """What tells whose service it is; the rest may be secret, and nobody asks for it."""
+    found = {} if tree is None else {name: _plain(tree, name) for name in ("ServiceName", "InstanceName")}
+    return {name: value for name, value in found.items() if isinstance(value, str) and value}
+
+
+# --- files ------------------------------------------------------------------------------------------------------
+
+
+def gathered(path: str, files: Files, unread: list[Unread]) -> tuple[dict[str, Any], Files]:
+    """What the files tell of the cluster, and those that hold registries. Raises ClusterError where none does."""
+    told, registries, others = Told(), Files(), list[Unread]()
+    for name, read in files.items():
+        try:
+            if (database := _take(told, name, read)) is not None:
+                registries[name] = database
+        except ClusterError:
+            raise  # the whole archive is unusable
+        except UNREADABLE as error:
+            others.append(Unread(name, reason(error)))
+    if len(files) == 1 and others:
+        raise ClusterError(f"{path}: not a collected cluster ({others[0].why}); {BRING}")
+    document = told.document()
+    told_of = {
+        "registry keys": bool(registries),
+        "groups": bool(document["groups"]),
+        "resources": any("OwnerGroup" in each for each in document["resources"])
+        and all("OwnerGroup" in each for each in document["resources"] if "RegistryCheckpoints" in each),
+        "nodes": told.lists_nodes,
+        "checkpoints": told.lists_checkpoints,
+    }
+    if lacking := [what for what in NEEDED if not told_of[what]]:
+        there = _and([what for what in told_of if told_of[what]])
+        commands = _and([f"'{NEEDED[what]} | ConvertTo-Json'" for what in lacking])
+        tells = f"found {there}, but no list of {' or '.join(lacking)}" if there else "no cluster data found"
+        more = f"add the output of {commands}, or " if there else ""
+        if meant := [each for each in others if any(what[:-1] in each.file.lower() for what in lacking)]:
+            tells += f" ({meant[0].file}: {meant[0].why})"
+        raise ClusterError(f"{path}: {tells}; {more}{BRING}")
+    if cut := told.cut_checkpoint():
+        raise ClusterError(
+            f"{path}: the checkpointed key '{cut}' is truncated; "
+            "use the output of 'Get-ClusterCheckpoint | ConvertTo-Json'"
+        )
+    unread += others if len(others) <= FEW else [Unread(f"{len(others)} files", "no cluster data found")]
+    return document, registries
+
+
+def _take(told: Told, name: str, read: Callable[[], bytes]) -> Callable[[], bytes] | None:
+    """Take what a file tells of the cluster; its reader, if it holds a node's registry."""
+    if PurePosixPath(name).suffix.lower() == ".cab":
+        raise ValueError(
+            f".cab files are not supported; extract it with 'expand -F:* {PurePosixPath(name).name} FOLDER'"
+        )
+    if PurePosixPath(name).suffix.lower() in FOREIGN:
+        raise ValueError("not a registry file or cmdlet output")
+    data = read()
+    hive = data[:4] == SIGNATURE
+    if data[:200].replace(b"\0", b"").strip(b"\xff\xfe\xef\xbb\xbf\r\n ").startswith(b"HKEY_"):
+        raise ValueError("'reg query' output can be incomplete; use 'reg export KEY FILE' instead")
+    if not hive and not _HEADER.match(data[:80].replace(b"\0", b"")):
+        told.take_printed(data, name)
+        return None
+    if not all(word in data or word.decode().encode("utf-16-le") in data for word in (b"Groups", b"Resources")):
+        return read
+    try:
+        tree = without_classes(read_hive(data)) if hive else apply_reg(EMPTY, import_reg(data))
+    except RegTextError as error:
+        raise ValueError(f"line {error.line}: {error.message}") from None
+    except HiveError as error:
+        raise ValueError(f"at byte {error.offset}: {error.message}; save the hive again with 'reg save'") from None
+    places = [tree] if hive else [found for key in DATABASES if (found := tree.at(key)) is not None]
+    found = next((each for each in places if is_database(each)), None)
+    if found is None:
+        return read
+    told.take_database(found)
+    return None if hive or len(tree.keys) == 1 else read
+
+
+def whose(file: str, nodes: list[str]) -> tuple[str, str]:
+    """The node that a file is of, by its folders or the beginning of its name, and what else that says."""
+    *folders, name = file.split("/")
+    stem = PurePosixPath(name).stem
+    for node in sorted(nodes, key=len, reverse=True):
+        rest = stem[len(node) :]
+        if same(stem[: len(node)], node) and not rest[:1].isalnum():
+            return node, rest
+    for folder in reversed(folders):
+        for node in nodes:
+            if same(folder, node) or same(folder, f"Node_{node}"):
+                return node, stem
+    raise ValueError(
+        "cannot determine which node this file is from; "
+        f"add the node name, as in {nodes[0]}-{name} or {nodes[0]}/{name}"
+    )
+
+
+def key_by_name(name: str, checkpoints: list[KeyPath]) -> str:
+    """The checkpointed key, or one above it, that a file is called by; nothing where none is, or several are."""
+    told = _letters(name)
+    above = {key.names[:depth] for key in checkpoints for depth in range(2, len(key) + 1)}
+    found = {
+        names for names in above for start in range(len(names)) if told and _letters("".join(names[start:])) == told
+    }
+    return str(KeyPath(found.pop())) if len(found) == 1 else ""
+
+
+def _letters(text: str) -> str:
+    return "".join(char for char in text.lower() if char.isalnum())
+
+
+def reason(error: Exception) -> str:
+    """An error in one line."""
+    return " ".join(str(error).split()) or type(error).__name__
+
+
+def _and(names: list[str]) -> str:
+    return " and ".join([", ".join(names[:-1]), names[-1]] if len(names) > 2 else names)

@@ -1,0 +1,295 @@
+"""A collected cluster, read as far as it goes: what is not understood is named, never guessed.
+
+Errors: `ClusterError` for what holds no cluster at all. A file that cannot be read is among `unread`.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Iterator
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from msgspec.structs import replace
+
+from failsim.inventory import json_values
+from failsim.inventory.archive import ABOUT, BRING, files_of
+from failsim.inventory.loose_files import UNREADABLE, gathered, key_by_name, reason, whose
+from failsim.inventory.model import (
+    Cluster,
+    ClusterError,
+    Group,
+    Local,
+    Node,
+    Quorum,
+    Resource,
+    StateChange,
+    Unread,
+    differ,
+    key_of,
+    named,
+    same,
+)
+from failsim.registry import (
+    EMPTY,
+    WOW,
+    HiveError,
+    KeyPath,
+    KeyTree,
+    RegDeleteKey,
+    RegTextError,
+    apply_reg,
+    diff,
+    import_reg,
+    in_view,
+    physical,
+    read_hive,
+    read_written,
+    upcase,
+)
+from failsim.registry.files import without_classes
+from failsim.registry.hive import SIGNATURE
+from failsim.text import TextError, read_text
+
+DATABASES = ("cluster.reg", "cluster.hiv")
+
+_NO_NODE_NAME = re.compile(
+    r'[<>:"/\\|?*\x00-\x1f\ud800-\udfff]|\A\.|\A(?:con|prn|aux|nul|com[1-9]|lpt[1-9])(?:\.|\Z)|\A[^.]{64}|\A.{240}',
+    re.IGNORECASE,
+)
+"""A node's name becomes a file name, so it must be a valid one on Windows."""
+
+
+def read_cluster(path: str | Path) -> Cluster:
+    """What was collected in a folder, or a `.zip` of one. Raises ClusterError."""
+    files = files_of(Path(path))
+    about = next((name for name in files if name.lower() == ABOUT), None)
+    unread: list[Unread] = []
+    if about is not None:
+        given = _about(f"{path}/{about}", files[about])
+        files = {name: read for name, read in files.items() if name != about and name.lower() not in DATABASES}
+    else:
+        given, files = gathered(str(path), files, unread)
+    nodes, groups, resources = _nodes(given), _groups(given), _resources(given)
+    if not nodes or not resources:
+        where = path if about is None else f"{path}/{about}"
+        raise ClusterError(f"{where}: no {'resources' if nodes else 'nodes'} found; {BRING}")
+    names = [node.name for node in nodes]
+    if wrong := [name for name in names if _NO_NODE_NAME.search(name)]:
+        raise ClusterError(
+            f"{path}: '{wrong[0][:80]}' is not a valid node name; correct the name, or collect the cluster again"
+        )
+    registry = {name: Local() for name in names}
+    hives = {
+        name.replace("\\", "/").lower(): json_values.text(key)
+        for name, key in json_values.table(given.get("hives")).items()
+    }
+    checkpoints = [key for resource in resources for key in resource.checkpoints]
+    for name, read in files.items():
+        try:
+            if about is None:
+                node, rest = whose(name, names)
+                key = key_by_name(rest, checkpoints)
+            else:
+                node, key = named(name.partition("/")[0], names), hives.get(name.lower(), "")
+            if node not in registry or (about is not None and "/" not in name):
+                raise ValueError("the file is not in a folder named after a node")
+            _take(registry[node], name, read(), key)
+        except ClusterError:
+            raise  # the whole archive is unusable
+        except UNREADABLE as error:
+            unread.append(Unread(name, reason(error)))
+    _times_and_gaps(given, registry)
+    owned = tuple(_owned(group, names) for group in groups)
+    hosts = {upcase(group.name): registry.get(group.owner, Local()) for group in owned}
+    return Cluster(
+        name=json_values.text(given.get("cluster")),
+        nodes=nodes,
+        groups=owned,
+        resources=tuple(_viewed(each, hosts.get(upcase(each.group), Local())) for each in resources),
+        registry=registry,
+        quorum=_quorum(given),
+        states=_states(given, names),
+        states_since=json_values.time(given.get("states_since")),
+        missed=json_values.texts(given.get("missed")),
+        unread=tuple(unread),
+    )
+
+
+def _about(name: str, read: Any) -> dict[str, Any]:
+    try:
+        given = json.loads(read_text(read()).text)
+    except TextError as error:
+        raise ClusterError(f"{name}:{error}; collect the cluster again") from None
+    except json.JSONDecodeError as error:
+        told = f"{name}:{error.lineno}:{error.colno}: the JSON is invalid or truncated; collect the cluster again"
+        raise ClusterError(told) from None
+    except ClusterError:
+        raise
+    except UNREADABLE as error:
+        raise ClusterError(f"{name}: cannot be read ({reason(error)}); collect the cluster again") from None
+    if not isinstance(given, dict):
+        raise ClusterError(f"{name}: expected a JSON object with 'nodes', 'groups' and 'resources'; {BRING}")
+    return given
+
+
+def _nodes(given: dict[str, Any]) -> tuple[Node, ...]:
+    found = []
+    for each in map(json_values.table, json_values.entries(given.get("nodes"))):
+        build = json_values.text(each.get("Build"))
+        if name := json_values.text(each.get("Name")):
+            state = json_values.text(each.get("State"), json_values.NODE_STATES)
+            found.append(Node(name, state, int(build) if build.isdecimal() else 0))
+    return tuple(found)
+
+
+def _quorum(given: dict[str, Any]) -> Quorum | None:
+    """None where nobody told it."""
+    told = json_values.table(given.get("quorum"))
+    nodes = map(json_values.table, json_values.entries(given.get("nodes")))
+    without = tuple(
+        json_values.text(each.get("Name")) for each in nodes if json_values.text(each.get("NodeWeight")) == "0"
+    )
+    return Quorum(json_values.text(told.get("Type")), json_values.text(told.get("Resource")), without) if told else None
+
+
+def _groups(given: dict[str, Any]) -> tuple[Group, ...]:
+    return tuple(
+        Group(
+            name=name,
+            owner=json_values.text(each.get("OwnerNode")),
+            state=json_values.text(each.get("State"), json_values.GROUP_STATES),
+            preferred_owners=json_values.texts(each.get("PreferredOwners")),
+            properties=json_values.table(each.get("Properties")),
+        )
+        for each in map(json_values.table, json_values.entries(given.get("groups")))
+        if (name := json_values.text(each.get("Name")))
+    )
+
+
+def _owned(group: Group, nodes: list[str]) -> Group:
+    preferred = tuple(named(each, nodes) for each in group.preferred_owners)
+    return replace(group, owner=named(group.owner, nodes), preferred_owners=preferred)
+
+
+def _resources(given: dict[str, Any]) -> tuple[Resource, ...]:
+    return tuple(
+        Resource(
+            name=name,
+            group=json_values.text(each.get("OwnerGroup")),
+            type=json_values.text(each.get("Type") or each.get("ResourceType")),
+            state=json_values.text(each.get("State"), json_values.RESOURCE_STATES),
+            depends_on=json_values.dependencies(each.get("DependsOn")),
+            possible_owners=json_values.texts(each.get("PossibleOwners")),
+            checkpoints=_keys(each.get("RegistryCheckpoints")),
+            properties=json_values.table(each.get("Properties")),
+            parameters=json_values.table(each.get("Parameters")),
+        )
+        for each in map(json_values.table, json_values.entries(given.get("resources")))
+        if (name := json_values.text(each.get("Name")))
+    )
+
+
+def _viewed(resource: Resource, host: Local) -> Resource:
+    """A checkpoint can be of a 32-bit program's keys (MS-CMRP 3.1.4.3.1.28), which its name does not tell.
+
+    Assumed: it is where its host has only those.
+    """
+    keys = []
+    for key in resource.checkpoints:
+        other = physical(key, WOW)
+        keys.append(other if host.key(key) is None and host.key(other) is not None else key)
+    return replace(resource, checkpoints=tuple(keys))
+
+
+def _keys(given: Any) -> tuple[KeyPath, ...]:
+    found = (key_of(each) for each in json_values.texts(given))
+    return tuple(dict.fromkeys(key for key in found if key is not None))
+
+
+def _take(local: Local, name: str, data: bytes, key: str) -> None:
+    """Add what a file holds to what is known of a node. Raises ValueError for one that cannot be read."""
+    earlier, count = local.tree, len(local.tops)
+    alone = _take_hive(local, data, key) if data[:4] == SIGNATURE else _take_text(local, data)
+    for top in local.tops[count:]:
+        for other in local.tops[:count]:
+            if other.covers(top) or top.covers(other):
+                both = max(top, other, key=len)
+                local.disputed |= dict.fromkeys(_disagreements(both, earlier, alone()), name)
+
+
+def _disagreements(key: KeyPath, one: KeyTree, other: KeyTree) -> Iterator[tuple[KeyPath, str]]:
+    """The values in or below a key that are not the same in two exports of it."""
+    for change in diff(one.at(key) or EMPTY, other.at(key) or EMPTY):
+        if change.name is not None and differ(change.before, change.after, same_node=True):
+            yield KeyPath((*key.names, *change.path)), change.name
+
+
+def _take_text(local: Local, data: bytes) -> Callable[[], KeyTree]:
+    """Add a `.reg` file. Returns a function for the tree of this file alone, which is rarely needed."""
+    end = data.rstrip(b"\x1a\0")[-1:]
+    if not end:
+        raise ValueError("the file is empty; export it again")
+    if end == b"\r" and b"\n" not in data:
+        raise ValueError("the file has CR line endings, which 'reg export' does not write; export it again")
+    if end != b"\n":
+        raise ValueError("the file ends in the middle of a line; export it again")
+    try:
+        file = in_view(import_reg(data))
+    except RegTextError as error:
+        raise ValueError(f"line {error.line}: {error.message}") from None
+    local.tree = apply_reg(local.tree, file)
+    tops: list[KeyPath] = []
+    for entry in file.entries:
+        if not isinstance(entry, RegDeleteKey) and not (tops and tops[-1].covers(entry.key)):
+            tops.append(entry.key)
+    local.tops += tops
+    return cache(lambda: apply_reg(EMPTY, file))
+
+
+def _take_hive(local: Local, data: bytes, key: str) -> Callable[[], KeyTree]:
+    top = key_of(key)
+    if top is None:
+        raise ValueError(
+            "cannot determine which key this hive file contains; "
+            f"list it under 'hives' in {ABOUT}, or name the file after the key, as in "
+            "NODE1-SOFTWARE_Contoso_App.hiv"
+        )
+    try:
+        local.tree = local.tree.with_key(top, without_classes(read_hive(data)))
+        times = read_written(data)
+    except HiveError as error:
+        raise ValueError(f"at byte {error.offset}: {error.message}; save the hive again with 'reg save'") from None
+    local.tops.append(top)
+    for names, written in times.items():
+        moment = json_values.filetime(written)
+        if moment is not None:
+            local.written[KeyPath((*top.names, *names))] = moment
+    tree = local.tree
+    return lambda: tree
+
+
+def _times_and_gaps(given: dict[str, Any], registry: dict[str, Local]) -> None:
+    for name, local in registry.items():
+        for node, times in json_values.table(given.get("written")).items():
+            for text, moment in json_values.table(times).items() if same(node, name) else ():
+                key, when = key_of(text), json_values.time(moment)
+                if key is not None and when is not None:
+                    local.written.setdefault(key, when)
+        for node, keys in json_values.table(given.get("absent")).items():
+            local.absent += _keys(keys) if same(node, name) else ()
+
+
+def _states(given: dict[str, Any], nodes: list[str]) -> tuple[StateChange, ...]:
+    found = []
+    for each in map(json_values.table, json_values.entries(given.get("states"))):
+        when, resource = json_values.time(each.get("Time")), json_values.text(each.get("Resource"))
+        if when is not None and resource:
+            node, state = (
+                json_values.text(each.get("Node")),
+                json_values.text(each.get("State"), json_values.RESOURCE_STATES),
+            )
+            found.append(StateChange(when, resource, named(node, nodes), state))
+    return tuple(sorted(found, key=lambda change: change.time))

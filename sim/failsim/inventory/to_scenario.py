@@ -1,0 +1,344 @@
+"""A scenario that begins as a collected cluster stands: its document, and the files beside it.
+
+Left out, and said: types that nobody knows here.
+Offline:  what is not online today is offline when time starts, or Failed if it is Failed today. What is online and
+          depends on it needs it not: it is one of several, any of which will do ('or'), and the dependency is left
+          out.
+Assumed:  an offline resource's checkpoint holds what stands on its owner: the image itself was not collected.
+Missing:  a checkpoint whose key its host lacks saves nothing, and still has its image, which the next online brings
+          back. An offline resource stands for it, so that nothing below the key is called kept.
+Unknown:  what a node was not asked for, and no checkpoint holds, has values there that are like nobody else's, so that
+          nothing is called the same on every node that may not be. So has a value on which two exports of
+          a node disagree. `collected` lists what each node was asked for: every other key is unknown.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+import msgspec
+
+from failsim.history.resource_types import ResourceType, service_of
+from failsim.inventory.audit import outside, outside_checkpoints
+from failsim.inventory.cmdlet_output import is_cut
+from failsim.inventory.model import Cluster, ClusterError, Group, Resource, named, same
+from failsim.registry import KeyPath, KeyTree, Value, as_typed, upcase, write_reg
+from failsim.registry.placeholders import MASKED, NOT_COLLECTED
+
+TYPES = frozenset(ResourceType)
+RELEASES = (
+    (26100, "wsfc", "2025"),
+    (20348, "wsfc", "2022"),
+    (17763, "wsfc", "2019"),
+    (14393, "wsfc", "2016"),
+    (9600, "wsfc", "2012 R2"),
+    (9200, "wsfc", "2012"),
+    (6000, "wsfc", "2008 R2"),
+    (3790, "nt4", "2003"),
+    (2195, "nt4", "2000"),
+    (1, "nt4", "NT 4.0"),
+)
+"""The build that a release has at least, its generation and its name."""
+DATABASE = ("Cluster",)
+NODES, DISK, SHARE = "NodeMajority", "NodeAndDiskMajority", "NodeAndFileShareMajority"
+QUORUMS = (NODES, DISK, SHARE, "DiskOnly")
+"""How votes are counted, by the words of Get-ClusterQuorum."""
+UNKNOWN = NOT_COLLECTED
+"""The data of a value that a node may have or not."""
+NUMBERS = (
+    "RestartAction",
+    "RestartThreshold",
+    "RestartPeriod",
+    "RestartDelay",
+    "RetryPeriodOnFailure",
+    "PendingTimeout",
+)
+"""The common properties that decide what becomes of a resource that fails."""
+OF_GROUPS = ("AutoFailbackType", "FailbackWindowStart", "FailbackWindowEnd", "FailoverThreshold", "FailoverPeriod")
+"""Those that decide where a group goes, and whether it returns."""
+COMMON = frozenset(map(upcase, (*NUMBERS, "Description", "LooksAlivePollInterval", "IsAlivePollInterval")))
+NAMES = frozenset(map(upcase, ("ServiceName", "InstanceName", "Name", "VirtualServerName")))
+"""The private properties by which commands find a resource: a mask must not be taken for such a name."""
+ONLINE, FAILED = "Online", "Failed"
+
+
+class Imported(msgspec.Struct, frozen=True):
+    """`document` is the scenario's, `files` stand beside it, `notes` say what was left out or assumed."""
+
+    document: dict[str, Any]
+    files: dict[str, bytes]
+    notes: tuple[str, ...]
+
+
+def imported(cluster: Cluster, folder: str) -> Imported:
+    """The scenario, whose `.reg` files lie in `folder` beside it. Raises ClusterError."""
+    nodes = [node.name for node in cluster.nodes]
+    notes: list[str] = []
+    cluster = _told(cluster, notes)
+    groups = {group.name: _group(cluster, group, nodes, notes) for group in cluster.groups}
+    files = _files(cluster, folder, notes)
+    offline = [each.name for each in cluster.resources if each.state != ONLINE and cluster.group(each.group)]
+    failed = [each.name for each in cluster.resources if each.state == FAILED and each.name in offline]
+    for state, names in (("Offline", [name for name in offline if name not in failed]), (FAILED, failed)):
+        if names:
+            notes.append(
+                f"These resources start in the {state} state because they were not online when collected: "
+                f"{', '.join(names)}. Their checkpoints are assumed to match the owner node's registry."
+            )
+    others = [f"{each.name} ({each.type})" for each in cluster.resources if each.type and each.type not in TYPES]
+    if others:
+        notes.append(f"These resources are simulated as a Generic Service: {', '.join(others)}.")
+    down = [node.name for node in cluster.nodes if node.state not in ("", "Up")]
+    if down:
+        notes.append(f"These nodes were not up when collected, but are simulated as up: {', '.join(down)}.")
+    notes += [f"Not collected: {each}." for each in cluster.missed]
+    notes += [f"{each}. The conflicting values are treated as unknown." for each in cluster.conflicts()]
+    document: dict[str, Any] = {
+        "scenario": f"{cluster.name or 'The cluster'} as it was collected",
+        "cluster": {
+            **({"name": cluster.name} if cluster.name else {}),
+            **_generation(cluster),
+            **_quorum(cluster, nodes),
+            "nodes": nodes,
+            "groups": groups,
+            "collected": _collected(cluster),
+        },
+        "registry": {node: {"file": f"{folder}/{node}.reg"} for node in nodes if f"{folder}/{node}.reg" in files},
+    }
+    if notes:
+        document = {"scenario": document.pop("scenario"), "about": " ".join(notes), **document}
+    return Imported(document, files, tuple(notes))
+
+
+def _told(cluster: Cluster, notes: list[str]) -> Cluster:
+    """The cluster with what nobody told of it: what has no state is online, where the first preferred owner is."""
+    silent = [each.name for each in cluster.resources if not each.state]
+    if silent:
+        notes.append(
+            f"These resources are assumed to be online because their state was not collected: {', '.join(silent)}."
+        )
+    homeless = [each.name for each in cluster.groups if not each.owner]
+    if homeless:
+        notes.append(
+            "These roles start on their preferred owner (or the first node) because their owner node was not "
+            f"collected: {', '.join(homeless)}."
+        )
+    first = cluster.nodes[0].name
+    groups = [
+        msgspec.structs.replace(each, owner=each.owner or next(iter(each.preferred_owners), first))
+        for each in cluster.groups
+    ]
+    resources = [msgspec.structs.replace(each, state=each.state or ONLINE) for each in cluster.resources]
+    unknown = {
+        key
+        for each in resources
+        for key in each.checkpoints
+        if (local := cluster.registry.get(cluster.host(each))) is not None and not local.known(key)
+    }
+    if unknown:
+        names = ", ".join(sorted(map(str, unknown)))
+        notes.append(f"These checkpointed keys start empty because they were not collected on the owner node: {names}.")
+    return msgspec.structs.replace(cluster, groups=tuple(groups), resources=tuple(resources))
+
+
+def _collected(cluster: Cluster) -> dict[str, list[str]]:
+    """The keys that were read completely: those of every node under `all`, then each node's others."""
+    asked = {
+        node: dict.fromkeys(key for key in (*local.tops, *local.absent) if key.names and key.folded[0] != "CLUSTER")
+        for node, local in cluster.registry.items()
+    }
+    common = {key: None for key in next(iter(asked.values())) if all(key in keys for keys in asked.values())}
+    own = {node: [as_typed(key) for key in keys if key not in common] for node, keys in asked.items()}
+    return {"all": [as_typed(key) for key in common], **{node: keys for node, keys in own.items() if keys}}
+
+
+def _files(cluster: Cluster, folder: str, notes: list[str]) -> dict[str, bytes]:
+    """Each node's registry."""
+    files = {}
+    bare = outside_checkpoints(cluster).values()
+    loose = {top: _together(tree.at(top) for tree in bare) for top, _ in outside(cluster)}
+    unasked: dict[str, None] = {}
+    for node, local in cluster.registry.items():
+        tree = _with_checkpoints(cluster, node)
+        for top, anybody in loose.items():
+            if not local.known(top):
+                tree = tree.with_key(top, _together((tree.at(top), _unknown(anybody))))
+                unasked[node] = None
+        for key, name in local.disputed:
+            tree = tree.with_value(key, name, Value.sz(UNKNOWN))
+        tree = tree.without_key(DATABASE)
+        if tree.keys:
+            try:
+                files[f"{folder}/{node}.reg"] = write_reg(tree, KeyPath(()))
+            except ValueError as error:
+                raise ClusterError(f"{node}: {error}; remove that key from the collected files") from None
+    if unasked:
+        notes.append(
+            f"Some keys were not collected on {', '.join(unasked)}. Their values there are treated as unknown."
+        )
+    return files
+
+
+def _with_checkpoints(cluster: Cluster, node: str) -> KeyTree:
+    """What a node has, and each checkpointed key that it was not asked for, or lacks: a checkpoint needs its key."""
+    local = cluster.registry[node]
+    tree = local.tree
+    for resource in cluster.resources:
+        for key in resource.checkpoints:
+            if not local.known(key) and tree.at(key) is None:
+                tree = tree.with_key(key)
+        for key in _without_key(cluster, resource) if cluster.host(resource) == node else ():
+            tree = tree.with_key(key, _unknown(_together(each.tree.at(key) for each in cluster.registry.values())))
+    return tree
+
+
+def _together(trees: Iterable[KeyTree | None]) -> KeyTree:
+    """The keys and values that any of them has, as the first has them."""
+    values: dict[str, tuple[str, Value]] = {}
+    keys: dict[str, tuple[str, list[KeyTree]]] = {}
+    for tree in filter(None, trees):
+        for name, value in tree.values.items():
+            values.setdefault(upcase(name), (name, value))
+        for name, below in tree.keys.items():
+            keys.setdefault(upcase(name), (name, []))[1].append(below)
+    return KeyTree.built(values.values(), ((name, _together(below)) for name, below in keys.values()))
+
+
+def _unknown(tree: KeyTree) -> KeyTree:
+    """The same names, with data that is like nobody else's."""
+    return KeyTree.built(
+        ((name, Value.sz(UNKNOWN)) for name, _ in tree.values.items()),
+        ((name, _unknown(below)) for name, below in tree.keys.items()),
+    )
+
+
+def _numbers(properties: dict[str, object], names: tuple[str, ...]) -> dict[str, Any]:
+    """Those that somebody has set; -1 and its like stand for what the type has."""
+    told = {name: properties.get(name) for name in names}
+    return {name: each for name, each in told.items() if type(each) is int and 0 <= each < 0xFFFFFFFF}
+
+
+def _properties(resource: Resource) -> dict[str, Any]:
+    """What the scenario language knows of its properties."""
+    found = _numbers(resource.properties, NUMBERS)
+    told = {name: each for name, each in resource.parameters.items() if not str(each).startswith(MASKED)}
+    if service := service_of(resource.type, told.get):
+        found["ServiceName"] = service
+    return found
+
+
+def _parameters(resource: Resource, properties: dict[str, Any]) -> dict[str, Any]:
+    """Its private properties that are not among `properties`, as a scenario writes registry data."""
+    found: dict[str, Any] = {}
+    taken = {*COMMON, *map(upcase, properties), ""}
+    for name, told in resource.parameters.items():
+        data = _data(told)
+        unknown = isinstance(data, str) and data.startswith((MASKED, UNKNOWN))
+        if upcase(name) not in taken and not (unknown and upcase(name) in NAMES):
+            found[name] = data
+        taken.add(upcase(name))
+    return found
+
+
+def _data(told: object) -> Any:
+    match told:
+        case int() if -(2**31) <= told < 2**32:
+            return told % 2**32
+        case int() if -(2**63) <= told < 2**64:
+            return {"type": "REG_QWORD", "data": told % 2**64}
+        case str() if not is_cut(told) and told.isprintable():
+            # The loader refuses plain text that looks like typed data.
+            return {"type": "REG_SZ", "data": told} if told.lower().startswith(("dword:", "hex", "reg_")) else told
+        case list() if all(isinstance(each, str) and each and each.isprintable() for each in told):
+            return told
+    return UNKNOWN
+
+
+def _quorum(cluster: Cluster, nodes: list[str]) -> dict[str, Any]:
+    """How votes are counted. A witness in the cloud counts as a share does; which it is, its resource tells."""
+    told = cluster.quorum
+    if told is None:
+        return {}
+    witness = next((each for each in cluster.resources if same(each.name, told.witness)), None)
+    model = told.type
+    if model not in QUORUMS:
+        model = NODES if not told.witness else DISK if witness and witness.type == "Physical Disk" else SHARE
+    found: dict[str, Any] = {"model": model}
+    if model != NODES:
+        found["witness"] = told.witness or "Witness"
+    without = [node for node in nodes if any(same(node, each) for each in told.without_vote)]
+    if without and len(without) < len(nodes):
+        found["without_vote"] = without
+    return {"quorum": found}
+
+
+def _generation(cluster: Cluster) -> dict[str, Any]:
+    """By the oldest node, as the cluster itself works; where none tells its build, what a scenario has by itself."""
+    build = min((node.build for node in cluster.nodes if node.build), default=0)
+    found = ({"profile": profile, "release": release} for least, profile, release in RELEASES if build >= least)
+    return next(found, {"profile": "wsfc"})
+
+
+def _group(cluster: Cluster, group: Group, nodes: list[str], notes: list[str]) -> dict[str, Any]:
+    members = [each for each in cluster.resources if same(each.group, group.name)]
+    found: dict[str, Any] = {}
+    if group.owner in nodes:
+        found["owner"] = group.owner
+    if preferred := [node for node in group.preferred_owners if node in nodes]:
+        found["preferred_owners"] = preferred
+    if properties := _numbers(group.properties, OF_GROUPS):
+        found["properties"] = properties
+    found["resources"] = {each.name: _resource(cluster, each, members, nodes, notes) for each in members}
+    for each in members:
+        if keys := _without_key(cluster, each):
+            # The image is still there, and comes back at the next online; nothing is saved to it.
+            name = f"Checkpoint of {each.name} without its key"
+            found["resources"][name] = {"state": "Offline", "checkpoints": [str(key) for key in keys]}
+            told = ", ".join(map(str, keys))
+            notes.append(
+                f"{each.name} has a checkpoint for {told}, but the key does not exist on {cluster.host(each)}, so "
+                "changes to it are not saved. "
+                f"The scenario represents this checkpoint as the offline resource '{name}'."
+            )
+    return found
+
+
+def _without_key(cluster: Cluster, resource: Resource) -> list[KeyPath]:
+    """The checkpointed keys that the node that runs it does not have."""
+    there = cluster.registry.get(cluster.host(resource))
+    if there is None or resource.type == "Physical Disk":
+        return []
+    return [key for key in resource.checkpoints if there.tree.at(key) is None and there.known(key)]
+
+
+def _resource(
+    cluster: Cluster, resource: Resource, members: list[Resource], nodes: list[str], notes: list[str]
+) -> dict[str, Any]:
+    found: dict[str, Any] = {}
+    host = cluster.host(resource) or nodes[0]
+    siblings = [each.name for each in members]
+    if resource.type in TYPES:
+        found["type"] = resource.type
+    if properties := _properties(resource):
+        found["properties"] = properties
+    if parameters := _parameters(resource, properties):
+        found["parameters"] = parameters
+    if resource.state != ONLINE:
+        found["state"] = FAILED if resource.state == FAILED else "Offline"
+    needs = [named(each, siblings) for each in resource.depends_on if named(each, siblings) in siblings]
+    spared = [each.name for each in members if each.name in needs and each.state != ONLINE == resource.state]
+    if needs := [each for each in needs if each not in spared]:
+        found["depends_on"] = needs
+    notes += [
+        f"{resource.name} is online although its dependency {each} is not, so that dependency is omitted."
+        for each in spared
+    ]
+    owners = [node for node in nodes if any(same(node, each) for each in resource.possible_owners)]
+    if owners and len(owners) < len(nodes) and host in owners:
+        found["possible_owners"] = owners
+    lost = _without_key(cluster, resource)
+    kept = [key for key in resource.checkpoints if key not in lost]
+    if kept and resource.type != "Physical Disk":
+        found["checkpoints"] = [str(key) for key in kept]
+    return found

@@ -1,0 +1,135 @@
+"""What an operator types to the cluster, in the tool of its generation: cluster.exe, or the FailoverClusters cmdlets.
+
+Holds:    each waits until what it asks for is done, so that the next line finds it so.
+Source:   facts 118-120 (cluster.exe, its /wait), 123-124 (the cmdlets, from 2008 R2 on, which wait by themselves).
+"""
+
+from __future__ import annotations
+
+import re
+
+import msgspec
+
+from failsim.history import events
+from failsim.judge.command_line import LineWriter, Quoted, expanded_in
+from failsim.judge.registry_commands import edit_command
+from failsim.registry import KeyPath, as_typed
+from failsim.syntax.quoting import TargetShell
+
+_CLUSTER_EXE = re.compile(r"(?<![\w-])cluster(?:\.exe)?\s+(?:res|group|node)", re.IGNORECASE)
+_CMDLETS = re.compile(r"\b[A-Z][a-z]+-Cluster[A-Z]\w+")
+_POWERSHELL = re.compile(r"\s*(?:[&(]|[a-z]+-[a-z]+\s)", re.IGNORECASE)
+_WORD = re.compile(r'(?:"[^"]*"|\S)+')
+_SPECIAL = {
+    TargetShell.POWERSHELL: re.compile(r"""[$`\u201c-\u201e]|^[^"]*['(){},;&\u2018-\u201b](?!1$)"""),
+    TargetShell.BATCH: re.compile(r'%|^[^"]*[()^]'),
+}
+"""What a shell would not pass on as it is: the first kind even in double quotes, the second outside of them."""
+
+
+class Tool(msgspec.Struct, frozen=True):
+    """Writes the lines of one block, all for the same `shell`. `profile` is the generation's name, as in a history.
+
+    `batch`: they go into a batch file, which replaces the text in `expanded`. `powershell`: they go into a PowerShell
+    script. Otherwise they are typed at a prompt: PowerShell's where there are cmdlets, or else that of cmd.exe.
+    """
+
+    profile: str
+    batch: bool = False
+    powershell: bool = False
+    expanded: tuple[str, ...] = ()
+
+    @staticmethod
+    def of(text: str, profile: str, *, batch: bool = False, powershell: bool = False) -> Tool:
+        """The one that a procedure uses already, or else that of the cluster's generation."""
+        used = "nt4" if _CLUSTER_EXE.search(text) else "wsfc" if _CMDLETS.search(text) else profile
+        return Tool(used, batch, powershell, expanded_in(text) if batch else ())
+
+    @property
+    def shell(self) -> TargetShell:
+        if self.batch:
+            return TargetShell.BATCH
+        return TargetShell.POWERSHELL if self.powershell or self.profile == "wsfc" else TargetShell.CMD
+
+    @property
+    def writer(self) -> LineWriter:
+        return LineWriter(self.shell, self.expanded)
+
+    def edit(self, event: events.Write, node: str) -> str | None:
+        """Repeat a write on a node; None if no command can."""
+        return edit_command(event, node, self.writer)
+
+    def repeat(self, command: str) -> str:
+        """A command of the history as a line of this block: a cmdlet, or a program with arguments in double quotes."""
+        if _POWERSHELL.match(command):
+            return self.writer.powershell(command)
+        if self.shell is TargetShell.CMD:
+            return command
+        words = [
+            Quoted(word.replace('"', "")) if _SPECIAL[self.shell].search(word) else word
+            for word in _WORD.findall(command)
+        ]
+        if not any(isinstance(word, Quoted) for word in words):
+            return command
+        return self.writer.program(*words) or command
+
+    def online(self, resource: str) -> str:
+        words = "cluster resource", Quoted(resource), "/online /wait"
+        return self._line(words, "Start-ClusterResource", Name=resource)
+
+    def offline(self, resource: str) -> str:
+        words = "cluster resource", Quoted(resource), "/offline /wait"
+        return self._line(words, "Stop-ClusterResource", Name=resource)
+
+    def move(self, group: str, node: str) -> str:
+        words = "cluster group", Quoted(group), Quoted(node, "/moveto:", optional=True), "/wait"
+        return self._line(words, "Move-ClusterGroup", Name=group, Node=node)
+
+    def start(self, node: str) -> str:
+        """Start the cluster service of a node."""
+        return self._line(("cluster node", Quoted(node, optional=True), "/start /wait"), "Start-ClusterNode", Name=node)
+
+    def stop(self, node: str) -> str:
+        """Stop it, the graceful way: what it owns moves first, and the cluster database is saved."""
+        return self._line(("cluster node", Quoted(node, optional=True), "/stop /wait"), "Stop-ClusterNode", Name=node)
+
+    def add(self, resource: str, key: KeyPath) -> str:
+        """Register a key with a resource, which saves it."""
+        name = _relative(key)
+        words = "cluster resource", Quoted(resource), Quoted(name, "/addcheckpoints:")
+        return self._line(words, "Add-ClusterCheckpoint", ResourceName=resource, RegistryCheckpoint=name)
+
+    def remove(self, resource: str, key: KeyPath, *, asks: bool = True) -> str:
+        """Register it no more; `asks`: somebody is there who can say yes."""
+        name = _relative(key)
+        words = "cluster resource", Quoted(resource), Quoted(name, "/removecheckpoints:")
+        does = "Remove-ClusterCheckpoint" if asks else "Remove-ClusterCheckpoint -Force"
+        return self._line(words, does, ResourceName=resource, CheckpointName=name)
+
+    def parameter(self, resource: str, name: str, value: str | int) -> str:
+        """Set a private property."""
+        literal = self.writer.literal
+        data = value if isinstance(value, int) else literal(value)
+        code = f"Get-ClusterResource {literal(resource)} | Set-ClusterParameter {literal(name)} {data}"
+        return self._line(("cluster resource", Quoted(resource), "/privproperties", Quoted(f"{name}={value}")), code)
+
+    def _line(self, words: tuple[str | Quoted, ...], cmdlet: str, **given: str) -> str:
+        """The call of cluster.exe; or the cmdlet, which also takes names that the shell cannot pass to a program."""
+        writer = self.writer
+        line = None if self.profile == "wsfc" else writer.program(*words)
+        arguments = (f"-{name} {writer.literal(value)}" for name, value in given.items())
+        return line or writer.powershell(" ".join((cmdlet, *arguments)))
+
+
+TOOLS = (
+    Tool("nt4"),
+    Tool("wsfc"),
+    Tool("wsfc", batch=True),
+    Tool("nt4", batch=True),
+    Tool("nt4", powershell=True),
+)
+
+
+def _relative(key: KeyPath) -> str:
+    """A key as these tools take it, below HKEY_LOCAL_MACHINE, by the names that people use."""
+    return as_typed(key).removeprefix("HKLM\\")

@@ -1,0 +1,295 @@
+"""The story of a write: the shortest chain of events from it to its undoing, one plain sentence each.
+
+Its course has the events (`failsim.judge.write_record`); here each is told. One that cannot be told is a bug, so there is no
+default.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from failsim.history import events
+from failsim.history.events import Change
+from failsim.history.fates import Cause, Fate
+from failsim.judge import explain_database
+from failsim.judge.history_index import Reading
+from failsim.judge.judgment import Judged
+from failsim.judge.monitor import Monitor
+from failsim.judge.uniform_values import lacking, owners, service_of
+from failsim.judge.warnings import of_another_cluster
+from failsim.judge.wording import clock, place
+from failsim.judge.write_record import ONLINE, PENDING, Course
+from failsim.registry import as_typed, physical
+
+
+def of_misfit(found: events.Misfit) -> str:
+    """What in its registry a process could not live with."""
+    name = found.value or "(default)"
+    there = f"{name} is missing" if found.found is None else f"{name} = {found.found.show()}"
+    return f"{there} (must be {_wanted(found)})"
+
+
+def _wanted(found: events.Misfit) -> str:
+    """What would have fitted. The history writes texts with doubled backslashes; people do not."""
+    return found.wanted.replace("\\\\", "\\")
+
+
+def why(reading: Reading, write: int, judged: Judged) -> tuple[str, ...]:
+    """The story in sentences, in time order; what would have helped is not part of it."""
+    monitor = reading.ledger
+    course = monitor.courses[write]
+    event = course.event
+    story = [_made(monitor, event)]
+    match judged.fate:
+        case Fate.REJECTED:
+            error = monitor.refused[event.command]
+            story.append(f"The command failed with {error.name} ({error.number}), so nothing changed.")
+        case Fate.UNPROTECTED:
+            asked = of_another_cluster(monitor.begin, event.key)
+            story += [] if asked is None else [asked]
+            story.append(_unprotected(monitor, event))
+        case Fate.KEPT:
+            story.append(_kept(monitor, course))
+            story += _deaths(reading, event)
+        case Fate.UNKNOWN:
+            story += _unknown(reading, course, judged)
+        case Fate.SUPERSEDED:
+            other = course.replaced
+            assert other is not None
+            story.append(f"At {clock(other.at)}, {_who(monitor, other)} {_replaced(other)} on {other.node}.")
+            story += _masked(reading, course, judged) if judged.masked else ()
+        case Fate.LOST | Fate.STRANDED if judged.held_by is not None:
+            story += _partly_held(course, judged)
+        case Fate.LOST | Fate.STRANDED | Fate.PENDING if monitor.in_database(event.key):
+            story += explain_database.lost(monitor, course, judged)
+        case Fate.LOST | Fate.STRANDED | Fate.PENDING:
+            story += _lost(reading, course, judged)
+    return tuple(story)
+
+
+def _who(monitor: Monitor, event: events.Write) -> str:
+    by = monitor.commands[event.command].by
+    return "an operator" if by == events.OPERATOR else by
+
+
+def _replaced(event: events.Write) -> str:
+    match event.change:
+        case Change.SET:
+            assert event.data is not None
+            return f"overwrote it with {event.data.show()}"
+        case Change.CREATE:
+            return "created the key again"
+        case Change.DELETE:
+            return "deleted it"
+
+
+def _made(monitor: Monitor, event: events.Write) -> str:
+    verb = {Change.SET: "set", Change.CREATE: "created", Change.DELETE: "deleted"}[event.change]
+    if event.rejected:
+        verb = {Change.SET: "tried to set", Change.CREATE: "tried to create", Change.DELETE: "tried to delete"}[
+            event.change
+        ]
+    to = f" to {event.data.show()}" if event.change is Change.SET and event.data is not None else ""
+    return f"At {clock(event.at)}, {_who(monitor, event)} {verb} {place(event)}{to} on {event.node}."
+
+
+def _unprotected(monitor: Monitor, event: events.Write) -> str:
+    others = [node for node in owners(monitor, event) if node != event.node]
+    without = lacking(monitor, event)
+    if 0 < len(without) < len(others) and event.node not in without:
+        return f"No checkpoint covers {as_typed(event.key)}, and the change is not made on {' and '.join(without)}."
+    alone = f"the change exists only on {event.node} and does not follow a failover"
+    if monitor.covering(event):
+        return f"No checkpoint covers {as_typed(event.key)} at the end, so {alone}."
+    return f"No checkpoint covers {as_typed(event.key)}, so {alone}."
+
+
+def _kept(monitor: Monitor, course: Course) -> str:
+    if monitor.in_database(course.event.key):
+        return "The change is in the cluster database, which all nodes share."
+    if not monitor.is_covered(course.event):
+        return _everywhere(monitor, course.event)
+    save = course.saved
+    if isinstance(save, events.Saved):
+        return (
+            f"At {clock(save.at)}, the cluster saved the change in the checkpoint of {save.resource}, "
+            "so it survives a failover."
+        )
+    return "The checkpoint already contains the same data, so the change survives a failover."
+
+
+def _everywhere(monitor: Monitor, event: events.Write) -> str:
+    service, nodes = service_of(monitor, event.key), owners(monitor, event)
+    where = "every node" if service is None else f"every possible owner of {service} ({', '.join(nodes)})"
+    return f"No checkpoint covers {as_typed(event.key)}, but the change is on {where}, so it survives a failover."
+
+
+def _deaths(reading: Reading, event: events.Write) -> list[str]:
+    """Who died of the value: how often, from when to when, and on which nodes."""
+    if event.value is None:
+        return []
+    deaths: dict[str, list[events.ProcessEnded]] = {}
+    for each in reading.deaths.get((physical(event.key), event.value, event.data), ()):
+        if each.id > event.id:
+            deaths.setdefault(each.resource, []).append(each)
+    return [_died(resource, found) for resource, found in deaths.items()]
+
+
+def _died(resource: str, deaths: list[events.ProcessEnded]) -> str:
+    first, last = deaths[0], deaths[-1]
+    assert first.misfit is not None
+    nodes = " and ".join(sorted({str(each.node) for each in deaths}))
+    reason = f"because this value must be {_wanted(first.misfit)}"
+    if len(deaths) == 1:
+        return f"At {clock(first.at)}, {resource} failed {reason}."
+    return f"From {clock(first.at)} to {clock(last.at)}, {resource} failed {len(deaths)} times on {nodes} {reason}."
+
+
+def _lost(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
+    """What came between a write and its undoing."""
+    resource = judged.resource
+    assert resource is not None
+    yield _circumstance(reading, course, resource)
+    yield from _accident(reading, course, resource, judged.cause)
+    if judged.fate is Fate.PENDING:
+        yield "The change is not saved when the run ends: the save is still in progress, or it never started."
+    elif course.undone is None and judged.cause is not Cause.RESTORE_FAILED:
+        yield (
+            f"The change exists only on {course.event.node}. It will be reverted the next time {resource} "
+            "comes online there."
+        )
+    elif course.undone is not None:
+        yield _undone(course.undone)
+        yield from _kept_aside(reading, course.event, course.undone)
+
+
+def _masked(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
+    """Why a superseded write would not have been kept."""
+    if judged.resource is not None and course.distance(judged.resource):
+        yield _circumstance(reading, course, judged.resource)
+    yield "The cluster did not save this change or the one that replaced it, so it would not have survived a failover."
+
+
+def _partly_held(course: Course, judged: Judged) -> Iterator[str]:
+    """One checkpoint has the write, and another one that covers the same key does not."""
+    other = judged.resource
+    yield f"The change is in the checkpoint of {judged.held_by}, but not in the checkpoint of {other} for the same key."
+    if isinstance(course.undone, events.Restored):
+        yield _undone(course.undone)
+    else:
+        yield f"When {other} comes online on a node that has the change, the cluster restores the old data over it."
+
+
+def _unknown(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
+    """What nobody has read, and what tells it."""
+    resource = judged.resource
+    assert resource is not None
+    yield _circumstance(reading, course, resource)
+    yield (
+        f"The contents of the checkpoint of {resource} are unknown, because the resource was offline at the start. "
+        "If the checkpoint has different data, the change is reverted."
+    )
+    yield f"To find out what the checkpoint contains, bring {resource} online and collect the cluster again."
+
+
+def _kept_aside(reading: Reading, event: events.Write, undoing: events.Event) -> Iterator[str]:
+    """Where a policy has kept what was undone, and how it comes back."""
+    kept = reading.aside.get(event.write)
+    if isinstance(undoing, events.Restored) and kept is not None and kept.node == undoing.node:
+        host = f"on the node where {undoing.resource} is online"
+        yield f"The change was backed up first. To recover it, run 'reg import {kept.file}' {host}."
+
+
+def _circumstance(reading: Reading, course: Course, resource: str) -> str:
+    """What the resource was doing when the write was made."""
+    (state, host), event = course.situation(resource), course.event
+    if state == ONLINE and host == event.node and not reading.begin.engine["saves_on_change"]:
+        return f"{resource} was online, but this cluster does not save changes as they happen (saves_on_change: false)."
+    if state == ONLINE and host == event.node and resource in course.unwatched:
+        ended = course.unwatched[resource]
+        if event.change is Change.DELETE and event.command in ended.because:
+            return (
+                f"{resource} was online, but deleting {ended.key} stopped the cluster from monitoring it. "
+                "The checkpoint still contains the key."
+            )
+        return (
+            f"{resource} was online, but {ended.key} was deleted at {clock(ended.at)}. The cluster does not save "
+            f"changes to the re-created key until {resource} comes online again."
+        )
+    if state == ONLINE and host == event.node:
+        return f"{resource} was online on {host}, so the cluster was monitoring the key."
+    if state in PENDING and host == event.node:
+        doing = "coming online" if state == "OnlinePending" else "going offline"
+        return f"{resource} was {doing} at that moment, so the cluster did not save the change."
+    if state in (ONLINE, *PENDING):
+        return f"{host} owned {resource}, so the cluster did not save the change made on {event.node}."
+    down = {"Offline": "offline", "Failed": "in the Failed state"}.get(state, f"not online ({state})")
+    return f"{resource} was {down}, so the cluster did not save the change."
+
+
+def _accident(reading: Reading, course: Course, resource: str, cause: Cause | None) -> Iterator[str]:
+    """What came between, where the cause is more than where and when the write was made."""
+    match cause:
+        case Cause.UNSAVED:
+            gone = course.outrun.get(resource)
+            if isinstance(gone, events.NodeState):
+                yield f"At {clock(gone.at)}, the Cluster service on {gone.node} stopped before saving the change."
+            elif gone is not None:
+                after = "" if reading.begin.engine["saves_on_failure"] else " A failure does not trigger a save."
+                yield f"At {clock(gone.at)}, {resource} failed before the change was saved.{after}"
+            else:
+                yield "The resource stopped before the change was saved."
+        case Cause.SAVE_FAILED:
+            failed = course.failed or course.unread[resource]
+            yield f"At {clock(failed.at)}, the save failed with {failed.error.name} ({failed.error.number})."
+        case Cause.CHECKPOINT_DAMAGED:
+            damage = course.damaged
+            assert isinstance(damage, events.ImageDamaged)
+            yield f"At {clock(damage.at)}, the checkpoint that contained the change was damaged."
+        case Cause.RESTORE_FAILED:
+            yield from _not_restored(course, resource)
+        case Cause.CHECKPOINT_ROLLED_BACK if _saved_over(course):
+            yield from _not_restored(course, resource)
+        case Cause.CHECKPOINT_ROLLED_BACK:
+            anew = course.displaced
+            assert anew is not None
+            yield f"At {clock(anew.at)}, the checkpoint was overwritten from {anew.node}, which lacked the change."
+        case Cause.SHARED_KEY:
+            yield f"The change was in the checkpoint of {resource}, but another resource checkpoints the same key."
+        case _:
+            pass
+
+
+def _saved_over(course: Course) -> bool:
+    """Whether a node that could not restore the image that held it has then saved what it had itself."""
+    failed, save = course.unrestored, course.displaced
+    return failed is not None and save is not None and (save.node, save.id > failed.id) == (failed.node, True)
+
+
+def _not_restored(course: Course, resource: str) -> Iterator[str]:
+    """A restore that failed, and what came of it."""
+    failed = course.unrestored
+    assert failed is not None
+    error = f"{failed.error.name} ({failed.error.number}), event 1024"
+    yield (
+        f"The change was saved, but at {clock(failed.at)}, {failed.node} could not restore the checkpoint: {error}. "
+        f"{resource} started with the local registry data of {failed.node}."
+    )
+    if course.displaced is None:
+        yield f"The next save on {failed.node} will overwrite the checkpoint with that data."
+    else:
+        yield f"At {clock(course.displaced.at)}, the cluster overwrote the checkpoint with that data."
+
+
+def _undone(undoing: events.Event) -> str:
+    match undoing:
+        case events.Restored():
+            return (
+                f"At {clock(undoing.at)}, {undoing.resource} came online on {undoing.node}, and the cluster restored "
+                "its checkpoint over the change."
+            )
+        case events.HiveReverted(to="flush"):
+            return f"At {clock(undoing.at)}, {undoing.node} lost power before the change was written to disk."
+        case events.HiveReverted():
+            return f"At {clock(undoing.at)}, {undoing.node} lost its disk, which had the only copy of the change."
+    raise AssertionError(f"event {undoing.id} undoes nothing")

@@ -1,0 +1,79 @@
+"""The story of a write to the cluster database that is not kept: from its update to what put another copy over it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from failsim.history import events
+from failsim.history.fates import Cause, Fate
+from failsim.judge.fate_database import is_local
+from failsim.judge.judgment import Judged
+from failsim.judge.monitor import Monitor
+from failsim.judge.wording import clock
+from failsim.judge.write_record import QUORUM, Course
+
+
+def lost(monitor: Monitor, course: Course, judged: Judged) -> Iterator[str]:
+    """What came between the write and what became of it."""
+    node = course.event.node
+    yield _reach(monitor, course.event)
+    yield from _accident(course, judged.cause)
+    if course.undone is not None:
+        yield _undone(course.undone)
+    elif judged.fate is Fate.PENDING:
+        yield f"When the run ends, {node} has the change, but other active nodes do not."
+    else:
+        yield (
+            f"The change exists only in the database copy on {node}. It will be reverted the next time the "
+            "Cluster service starts there."
+        )
+
+
+def _reach(monitor: Monitor, event: events.Write) -> str:
+    """Whose copies it was made in, and whether the quorum disk heard of it."""
+    if is_local(monitor, event):
+        return f"Editing the registry changed the cluster database only on {event.node}, not on the other nodes."
+    nodes = " and ".join(event.nodes or (str(event.node),))
+    if event.logged:
+        return f"The cluster updated its database on {nodes} and recorded the change in the quorum log."
+    return f"The cluster updated its database on {nodes}, but quorum logging was off."
+
+
+def _accident(course: Course, cause: Cause | None) -> Iterator[str]:
+    """What came between."""
+    match cause:
+        case Cause.UNSAVED if QUORUM in course.outrun:
+            down = course.outrun[QUORUM]
+            yield (
+                f"At {clock(down.at)}, the Cluster service on {down.node} stopped before the change was saved to "
+                "the quorum disk."
+            )
+        case Cause.CHECKPOINT_DAMAGED:
+            damage = course.damaged
+            assert isinstance(damage, events.DatabaseDamaged)
+            yield f"At {clock(damage.at)}, {damage.file} on the quorum disk, which contained the change, was damaged."
+        case Cause.CHECKPOINT_ROLLED_BACK if course.displaced is not None:
+            save = course.displaced
+            yield (
+                f"At {clock(save.at)}, {save.node} saved its own copy of the database to the quorum disk. That copy "
+                "did not contain the change."
+            )
+        case _:
+            pass
+
+
+def _undone(undoing: events.Event) -> str:
+    match undoing:
+        case events.DatabaseLoaded(sponsor=None):
+            return (
+                f"At {clock(undoing.at)}, {undoing.node} formed the cluster from the checkpoint and the log on the "
+                "quorum disk, which do not contain the change."
+            )
+        case events.DatabaseLoaded():
+            return (
+                f"At {clock(undoing.at)}, {undoing.node} joined and copied the database from {undoing.sponsor}, "
+                "which does not have the change."
+            )
+        case events.HiveReverted():
+            return f"At {clock(undoing.at)}, {undoing.node} lost its disk, which had the only copy of the change."
+    raise AssertionError(f"event {undoing.id} undoes nothing in the cluster database")

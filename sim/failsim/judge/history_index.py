@@ -1,0 +1,170 @@
+"""A history in the order of questions that stories, advice and reports ask of it: what was when.
+
+The verdict itself needs none of this (`failsim.judge.monitor`).
+
+Units: indices are positions in the sequence of events, which order them even within an instant.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Sequence
+
+import msgspec
+
+from failsim.history import events
+from failsim.history.events import AnyEvent
+from failsim.judge.monitor import Monitor
+from failsim.judge.write_record import OFFLINE, ONLINE
+from failsim.registry import KeyPath, Value, physical
+
+COMING = (ONLINE, "OnlinePending")
+"""Online, or about to be: a command that asks for it just waits."""
+
+
+class Span(msgspec.Struct, frozen=True):
+    """A checkpoint's time in the resource's list: event indices [first, last), `last` None: to the end."""
+
+    resource: str
+    key: KeyPath
+    physical: KeyPath
+    number: int
+    first: int
+    last: int | None = None
+
+    def reaches(self, index: int) -> bool:
+        """Whether the checkpoint was listed at that index or later."""
+        return self.last is None or self.last > index
+
+    def at(self, index: int) -> bool:
+        """Whether the checkpoint was listed at that index."""
+        return self.first <= index and self.reaches(index)
+
+
+class Track:
+    """Something that changes: its values and the event indices at which it took them."""
+
+    __slots__ = ("_at", "values")
+
+    def __init__(self, first: object) -> None:
+        self._at = [0]
+        self.values = [first]
+
+    def add(self, index: int, value: object) -> None:
+        self._at.append(index)
+        self.values.append(value)
+
+    def at(self, index: int) -> object:
+        """The value that held when the event at `index` happened (one taken by that very event included)."""
+        return self.values[bisect_right(self._at, index) - 1]
+
+    def changes(self, after: int) -> list[tuple[int, object]]:
+        """The values it took later than that, and when."""
+        first = bisect_right(self._at, after)
+        return list(zip(self._at[first:], self.values[first:], strict=True))
+
+    @property
+    def last(self) -> object:
+        return self.values[-1]
+
+
+class Reading:
+    """What was when in a history that a monitor has seen to its end."""
+
+    def __init__(self, history: Sequence[AnyEvent], monitor: Monitor) -> None:
+        begin = monitor.begin
+        self.history = history
+        self.begin = begin
+        self.ledger = monitor
+        self.commands = monitor.commands
+        self.resources, self.deleted = monitor.resources, monitor.deleted
+        self.writes: dict[int, tuple[int, events.Write]] = {}
+        self.made: dict[int, list[int]] = {}
+        self.saves: list[events.Saved] = []
+        self.aside: dict[int, events.Quarantined] = {}
+        self.deaths: dict[tuple[KeyPath, str, Value | None], list[events.ProcessEnded]] = {}
+        self.spans: list[Span] = []
+        self.states = {name: Track(each.state) for name, each in begin.resources.items()}
+        self.hosts = {name: Track(each.node) for name, each in begin.resources.items()}
+        self.nodes = {node: Track("Up") for node in begin.nodes}
+        self.disk = Track(frozenset())
+        self._groups = {name: each.group for name, each in begin.resources.items()}
+        self._open: dict[tuple[str, KeyPath], Span] = {}
+        for checkpoint in begin.checkpoints:
+            key = checkpoint.key
+            self._open[checkpoint.resource, key] = Span(checkpoint.resource, key, physical(key), checkpoint.number, 0)
+        for index, event in enumerate(history):
+            self._read(index, event)
+        self.spans += self._open.values()
+
+    def _read(self, index: int, event: AnyEvent) -> None:
+        match event:
+            case events.Write():
+                self.writes[event.write] = index, event
+                self.made.setdefault(event.command, []).append(event.write)
+            case events.Saved():
+                self.saves.append(event)
+            case events.Quarantined():
+                self.aside |= dict.fromkeys(event.writes, event)
+            case events.ProcessEnded(misfit=misfit) if misfit is not None:
+                self.deaths.setdefault((misfit.key, misfit.value, misfit.found), []).append(event)
+            case events.ResourceState():
+                self.states[event.resource].add(index, event.state)
+                self.hosts[event.resource].add(index, event.node)
+            case events.GroupOwner():
+                for name, group in self._groups.items():
+                    if group == event.group:
+                        self.hosts[name].add(index, event.owner)
+            case events.ResourceCreated():
+                self._groups[event.resource] = event.group
+                self.states.setdefault(event.resource, Track(OFFLINE))
+                self.hosts.setdefault(event.resource, Track(event.node)).add(index, event.node)
+            case events.ResourceMoved():
+                self._groups[event.resource] = event.group
+            case events.NodeState():
+                assert event.node is not None
+                self.nodes[event.node].add(index, event.state)
+            case events.Fault():
+                self._look_at_disk(index, event)
+            case events.CheckpointAdded():
+                key = event.key
+                self._open[event.resource, key] = Span(event.resource, key, physical(key), event.number, index)
+            case events.CheckpointRemoved():
+                span = self._open.pop((event.resource, event.key))
+                self.spans.append(msgspec.structs.replace(span, last=index))
+            case _:
+                pass
+
+    def _look_at_disk(self, index: int, event: events.Fault) -> None:
+        """Which faults keep the quorum disk from being written: it is gone, or refuses."""
+        ailing = self.disk.last
+        assert isinstance(ailing, frozenset)
+        if event.fault == "quorum-online":
+            self.disk.add(index, frozenset())
+        elif event.fault in ("quorum-offline", "quorum-write-error"):
+            ended = "ended" in event.parameters
+            self.disk.add(index, ailing - {event.fault} if ended else ailing | {event.fault})
+
+    # --- questions ----------------------------------------------------------------------------------------
+
+    def covering(self, key: KeyPath) -> list[Span]:
+        """The checkpoints that ever covered a key, in order of resources and file numbers."""
+        order = list(self.resources)
+        found = [span for span in self.spans if span.physical.covers(key)]
+        return sorted(found, key=lambda span: (order.index(span.resource), span.number, span.first))
+
+    def state_at(self, resource: str, index: int) -> str:
+        """The resource's state when the event at `index` happened."""
+        return str(self.states[resource].at(index))
+
+    def host_at(self, resource: str, index: int) -> str:
+        """The node that owned the resource's group when the event at `index` happened."""
+        return str(self.hosts[resource].at(index))
+
+    def in_database(self, key: KeyPath) -> bool:
+        """Whether the key belongs to the cluster database."""
+        return self.ledger.in_database(key)
+
+    def disk_failing(self, index: int) -> bool:
+        """Whether the quorum disk was gone or refused to be written when the event at `index` happened."""
+        return bool(self.disk.at(index))

@@ -1,0 +1,26 @@
+"""The judge's word on one write: its fate, its cause, and whose checkpoint decided."""
+
+from __future__ import annotations
+
+import msgspec
+
+from failsim.history.fates import Cause, Fate
+
+
+class Judged(msgspec.Struct, frozen=True):
+    """What became of a write. `resource`: the one whose checkpoint decided, None where none covered it.
+
+    `masked`, in a procedure only: the write is superseded, and would not have been kept otherwise.
+    `held_by`: a resource whose checkpoint has the write, although that of `resource` does not.
+    """
+
+    fate: Fate
+    cause: Cause | None = None
+    resource: str | None = None
+    masked: bool = False
+    held_by: str | None = None
+
+    @property
+    def survives(self) -> bool:
+        """Whether the write is kept, or superseded without hiding a loss."""
+        return self.fate.survives and not self.masked

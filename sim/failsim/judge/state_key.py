@@ -1,0 +1,221 @@
+"""What a monitor's future verdicts depend on, as one value: a search need not follow two runs that agree in it.
+
+Two monitors of one scenario with equal keys come to equal fates, causes, kinds of anomalies and failed expectations,
+whenever they take the same events from there on. (Failures may name another version of a checkpoint.)
+
+Left out:  times, ids of events and writes, versions of images, and what nothing can still ask for: a write is named by
+           its step and which of the step's it is; of one that was replaced only that counts, of one that was undone its
+           cause. What is left out by mistake is a wrong proof; what is in it for nothing only costs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from itertools import chain
+
+import msgspec
+
+from failsim.history import events
+from failsim.history.account import Status
+from failsim.history.expect import Invariant
+from failsim.history.ledger import Image, Place, cell
+from failsim.judge.anomalies import group_of, torn
+from failsim.judge.fate import cause_of, deciding
+from failsim.judge.fate_database import is_local
+from failsim.judge.monitor import Monitor
+from failsim.judge.write_record import ONLINE, PENDING, Course
+from failsim.registry import physical
+
+Names = Mapping[int, tuple[int, int]]
+
+
+class Ahead(msgspec.Struct, frozen=True):
+    """What may still happen; whoever can rule some of it out gets coarser keys.
+
+    `checkpoints`: a checkpoint may be added for a resource and a key that never had one. `steps`: those that may still
+    write, by number (from 1); None: any. `safe`: the nodes that will not lose power.
+    """
+
+    checkpoints: bool = True
+    steps: frozenset[int] | None = None
+    safe: frozenset[str] = frozenset()
+
+
+ANYTHING = Ahead()
+
+
+def key(monitor: Monitor, ahead: Ahead = ANYTHING) -> object:
+    """All that the verdict will ever be asked of, but for what the events to come say themselves."""
+    names = {write: course.name for write, course in monitor.courses.items()}
+    courses = sorted(
+        [(each.name, _made(monitor, each), _came(monitor, each, ahead)) for each in monitor.courses.values()]
+    )
+    found = tuple(courses), _cluster(monitor), _stands(monitor, names, ahead), _amiss(monitor, names, ahead)
+    return *found, _account(monitor), _procedure(monitor, names)
+
+
+def _account(monitor: Monitor) -> object:
+    """The entries that hold for a check if any run has them. Commands that were not reached would only split states."""
+    return frozenset([entry for entry in monitor.account if entry.status is not Status.NOT_REACHED])
+
+
+def _procedure(monitor: Monitor, names: Names) -> object:
+    """What only `expect.changes` asks for: rejected commands, and which writes no save has secured yet."""
+    invariant = monitor.begin.expect.changes
+    if invariant is None:
+        return None
+    rejected = monitor.rejected_changes() if invariant is Invariant.SURVIVE else ()
+    return (
+        frozenset([(command.label, command.text, error) for command, error in rejected]),
+        frozenset([(each.name, each.secured) for each in monitor.courses.values()]),
+        frozenset([(names[write], names[each]) for write, replaced in monitor.replaces.items() for each in replaced]),
+    )
+
+
+# --- the writes ---------------------------------------------------------------------------------------------------
+
+
+def _made(monitor: Monitor, course: Course) -> object:
+    event = course.event
+    label = monitor.commands[event.command].label
+    return label, event.node, cell(event.key, event.value), event.change, event.data, event.rejected
+
+
+def _came(monitor: Monitor, course: Course, ahead: Ahead) -> object:
+    """What can still decide the fate of a write, and its cause."""
+    event = course.event
+    if event.rejected:
+        return None
+    if monitor.in_database(event.key):
+        refused = event.command in monitor.refused and not event.nodes
+        own = course.owner == event.node or not is_local(monitor, event)
+        return _end(course), refused, own, bool(course.savers), course.damaged is not None
+    covering = monitor.covering(event)
+    places = frozenset((name, path.folded) for name, path in covering)
+    if course.replaced is not None:
+        return "replaced", places
+    if ahead.checkpoints or any(each.left is not None for each in monitor.listed.values()):  # it may come back
+        around: object = frozenset((name, _near(course, name)) for name in course.around)
+    elif not covering:
+        return places
+    elif course.explained and course.unrestored is None:
+        return places, cause_of(monitor, course, deciding(course, covering))
+    else:
+        resource = deciding(course, covering)
+        around = resource, _near(course, resource)
+    held = frozenset(place for place, writes in monitor.held.items() if event.write in writes)
+    unrestored = None if course.unrestored is None else (course.unrestored.resource, course.unrestored.key)
+    here = unrestored is not None and monitor.unrestored.get(unrestored) is course.unrestored
+    accidents = (
+        course.failed is not None,
+        course.damaged is not None,
+        course.displaced is not None,
+        here,
+        course.covered,
+        event.write in monitor.doubted,
+    )
+    return _end(course), places, around, course.savers, held, accidents
+
+
+def _end(course: Course) -> object:
+    """How the write came to its end, as far as causes tell that apart."""
+    match course.undone:
+        case None:
+            return course.replaced is not None
+        case events.Restored(resource=resource):
+            return "restored", resource
+        case events.HiveReverted(to=to):
+            return to
+        case events.DatabaseLoaded():
+            return "loaded"
+
+
+def _near(course: Course, resource: str) -> tuple[int, bool, bool, bool, bool]:
+    """How far the resource was, whether it ran elsewhere, and what has kept it from saving."""
+    state, host = course.situation(resource)
+    elsewhere = state in (ONLINE, *PENDING) and host != course.event.node
+    return (
+        course.distance(resource),
+        elsewhere,
+        resource in course.outrun,
+        resource in course.unread,
+        resource in course.unwatched,
+    )
+
+
+# --- everything else ----------------------------------------------------------------------------------------------
+
+
+def _cluster(monitor: Monitor) -> object:
+    expect = monitor.begin.expect
+    return (
+        tuple([(name, each.group, monitor.around[name]) for name, each in monitor.resources.items()]),
+        monitor.deleted,
+        tuple(monitor.members.items()),
+        monitor.last_down,
+        monitor.quorum_owner,
+        frozenset([(place, listing.left is None) for place, listing in monitor.listed.items()]),
+        frozenset([(place, ended.node) for place, ended in monitor.unwatched.items()]),
+        frozenset([(place, failed.node) for place, failed in monitor.unrestored.items()]),
+        None if expect.events is None else monitor.logged,
+    )
+
+
+def _stands(monitor: Monitor, names: Names, ahead: Ahead) -> object:
+    """What stands where. Of the saves under way, those of one checkpoint keep their order."""
+
+    def place(found: Place | Image | None) -> object:
+        if found is None:
+            return None
+        if not found.standing:
+            return found.tree.digest, found.assumed
+        # A write stands in its own cell, and in no other.
+        standing = frozenset(map(names.__getitem__, chain.from_iterable(found.standing.values())))
+        return found.tree.digest, found.assumed, standing
+
+    under_way: dict[object, tuple[object, ...]] = {}
+    for save in sorted(monitor.saving):
+        where = monitor.saving_of[save]
+        under_way[where] = (*under_way.get(where, ()), place(monitor.saving[save]))
+    flushed = [each for node, each in monitor.flushed.items() if node not in ahead.safe]
+    kinds = enumerate((monitor.newest, monitor.previous, monitor.merging))
+    return (
+        tuple(map(place, (monitor.quorum, *monitor.nodes.values(), *monitor.copies.values(), *flushed))),
+        frozenset([(kind, where, place(image)) for kind, images in kinds for where, image in images.items()]),
+        frozenset(under_way.items()),
+        frozenset((where, *map(place, images)) for where, images in monitor.unlisted.items()),
+    )
+
+
+def _amiss(monitor: Monitor, names: Names, ahead: Ahead) -> object:
+    """The anomalies so far, and what may still become one."""
+    amiss = monitor.amiss
+    first: dict[str, str] = {}
+    for each in amiss.found:
+        first.setdefault(each.kind, "" if monitor.begin.expect.anomalies is None else each.detail)
+    used = [save for _, save in amiss.used.values()]
+    read = {(physical(save.key), names[write][0]) for save in used for write in save.writes}
+    of_single_writes = (
+        frozenset(first.items()),
+        frozenset([names[write] for write in amiss.latest.values() if write not in amiss.missed]),
+        frozenset([(root, step) for root, step in read if ahead.steps is None or step in ahead.steps]),
+    )
+    if max(map(len, amiss.groups.values()), default=0) <= 1:  # an image holds one write whole, or not at all
+        return of_single_writes
+    return (
+        of_single_writes,
+        frozenset(names[write] for write in amiss.replaced if len(amiss.groups[group_of(monitor, write)]) > 1),
+        any(True for save in used for _ in torn(monitor, save)),
+        frozenset((place, step) for place, save in _images(monitor) for step, _ in torn(monitor, save)),
+    )
+
+
+def _images(monitor: Monitor) -> Iterator[tuple[object, events.Saved]]:
+    """The saves of the images that a restore may still bring back."""
+    found = [(0, where, image) for where, image in monitor.newest.items()]
+    found += [(1, where, image) for where, image in monitor.previous.items()]
+    found += [(2, where[:2], image) for where, images in monitor.unlisted.items() for image in images if image]
+    for kind, where, image in found:
+        save = monitor.amiss.saves.get((*where, image.version))
+        if save is not None:
+            yield (kind, where), save

@@ -1,0 +1,82 @@
+r"""A value that no checkpoint covers, and that is the same on every node that can run its service, outlives a failover.
+
+Microsoft advises just that for the root key of a service, which must not be checkpointed (facts 48, 49): make the
+change on every node (KB 290651, KB 237541).
+
+Whose:  a key below `SYSTEM\CurrentControlSet\Services` is its service's, and the possible owners of the resource with
+        that ServiceName count, as the cluster database lists them. Of any other key nobody knows whose it is, and every
+        node counts.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING
+
+from failsim.history import events, resource_types
+from failsim.history.ledger import cell
+from failsim.judge.fate_database import in_force
+from failsim.judge.write_record import data_of
+from failsim.registry import KeyPath, KeyTree, physical, upcase
+
+if TYPE_CHECKING:
+    from failsim.judge.monitor import Monitor
+
+SERVICES = physical(KeyPath.parse(r"SYSTEM\CurrentControlSet\Services"))
+
+
+def is_everywhere(monitor: Monitor, event: events.Write) -> bool:
+    """Whether the write stands where it was made, and every node that can own its service has the same."""
+    assert event.node is not None
+    stands = event.write in monitor.nodes[event.node].standing.get(cell(event.key, event.value), ())
+    return stands and not lacking(monitor, event)
+
+
+def lacking(monitor: Monitor, event: events.Write) -> list[str]:
+    """The nodes that can own the service of a write's key, and do not have its data."""
+    data = data_of(event)
+    return [node for node in owners(monitor, event) if monitor.nodes[node].value_at(event.key, event.value) != data]
+
+
+def owners(monitor: Monitor, event: events.Write) -> tuple[str, ...]:
+    """The nodes that can own the service whose key it is; where that is not known, every node."""
+    nodes = monitor.begin.nodes
+    resource = service_of(monitor, event.key)
+    if resource is None:
+        return nodes
+    database = in_force(monitor)[0].tree
+    listed = _plain(database, ("Resources", monitor.resources[resource].guid), "PossibleOwners")
+    if not isinstance(listed, list):
+        return nodes
+    numbers = _below(database, "Nodes")
+    found = {upcase(str(_plain(database, ("Nodes", number), "NodeName"))) for number in numbers if number in listed}
+    return tuple(node for node in nodes if upcase(node) in found) or nodes
+
+
+def service_of(monitor: Monitor, key: KeyPath) -> str | None:
+    """The resource that runs the service whose key it is, or lies in it, if there is one."""
+    if len(key) <= len(SERVICES) or not SERVICES.covers(key):
+        return None
+    database, service = in_force(monitor)[0].tree, key.folded[len(SERVICES)]
+    for name, resource in monitor.resources.items():
+        private = partial(_plain, database, ("Resources", resource.guid, "Parameters"))
+        named = resource_types.service_of(resource.type, private)
+        if name not in monitor.deleted and upcase(named or name) == service:
+            return name
+    return None
+
+
+def is_root_of_service(key: KeyPath) -> bool:
+    """Whether it is the root key of a service, or above it: never to be a checkpoint (facts 48, 49)."""
+    return key.covers(SERVICES) or (len(key) == len(SERVICES) + 1 and SERVICES.covers(key))
+
+
+def _below(database: KeyTree, name: str) -> list[str]:
+    tree = database.at(KeyPath(("Cluster", name)))
+    return [] if tree is None else [name for name, _ in tree.keys.items()]
+
+
+def _plain(database: KeyTree, path: tuple[str, ...], name: str) -> object:
+    tree = database.at(KeyPath(("Cluster", *path)))
+    value = None if tree is None else tree.value(name)
+    return None if value is None else value.plain()

@@ -1,0 +1,1 @@
+"""Procedures: build a scenario from a script or ticket, and rewrite its text."""

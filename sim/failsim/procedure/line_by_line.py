@@ -1,0 +1,251 @@
+r"""A runbook: a text of commands as an engineer types them, and the scenario that it comes to on a cluster.
+
+Where:    on `on`, or where the text says: `Enter-PSSession NODE2` ... `exit`, `Invoke-Command NODE1,NODE2 { ... }`,
+          `psexec \\NODE2 ...`, `winrs -r:NODE2 ...`, behind the prompt `[NODE2]: PS C:\>`.
+When:     a pace after the line before has completed, and what `timeout`, `Start-Sleep` and `ping -n` wait besides.
+Ignored:  what only prints; where there are prompts, a line without one that begins with no command: it is output.
+Errors:   `ScenarioError`, with the runbook's own line and column. What sets, decides or repeats makes a text a script
+          (`failsim.procedure.load`), and is an error here.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from failsim.cluster.profile import Span, Window
+from failsim.commands.arguments import CommandError
+from failsim.commands.hints import PROMPT
+from failsim.commands.side_effects import command_name
+from failsim.commands.transcript import (
+    LEAVES,
+    REMARK,
+    SESSION,
+    Typed,
+    as_in_a_file,
+    begins_a_command,
+    lines,
+    text_of,
+    tool_of,
+)
+from failsim.history.fates import Fate
+from failsim.procedure.scenario_builder import as_text, build, written_span
+from failsim.scenario.loading.source import Beside
+from failsim.scenario.loading.steps import Steps
+from failsim.scenario.model import Scenario, Script
+from failsim.scenario.times import LONGEST, format_time, parse_time
+from failsim.scenario.unsupported import explained
+from failsim.shells.detect import shell_for
+from failsim.shells.environment import names_of
+from failsim.shells.input_validation import as_keys, is_modelled_change
+from failsim.shells.inputs import Inputs
+from failsim.shells.lowering import Piece, pieces
+from failsim.shells.reasons import MARK_HARMLESS
+from failsim.syntax.yaml_document import Item, Kind, ScenarioError, item_of
+
+__all__ = ["RUNBOOK_FILE", "SURVIVES", "Line", "Runbook", "as_text", "parse_pace", "written_span"]
+
+SURVIVES = tuple(fate for fate in Fate if fate.survives)
+"""A released name; use `Fate.survives`."""
+
+RUNBOOK_FILE = Kind(
+    "a procedure is a text file that contains a script or ticket", (".txt", ".cmd", ".bat", ".ps1", ".psm1")
+)
+
+NO_INPUTS = Inputs()
+
+_MARKED = re.compile(r"\bfailsim:\s*harmless\b", re.IGNORECASE)
+_SUPPLIABLE = re.compile(r"\A(?P<command>[a-z][\w.-]*)(?!\S)|%(?P<percent>\w+)%|\$env:(?P<env>\w+)", re.IGNORECASE)
+_COMMENT = {"cmd": "rem failsim: harmless\n", "powershell": "# failsim: harmless\n"}
+
+
+def parse_pace(text: str) -> Span:
+    """The time from line to line, `30s`, or any within `5s-10min`, in microseconds. Raises ValueError."""
+    low, dash, high = text.partition("-")
+    if not dash:
+        return parse_time(low)
+    if parse_time(low) > parse_time(high):
+        raise ValueError("the range ends before it starts; put the shorter time first, as in 5s-10min")
+    return Window(parse_time(low), parse_time(high))
+
+
+class Line(NamedTuple):
+    """A command of the runbook: `after` at least and at most so many microseconds, typed on `node`.
+
+    `script`: the keys of a `script:` step, for a line that a shell must run because it uses one of the user's inputs.
+    """
+
+    command: Typed
+    after: tuple[int, int]
+    node: str | None
+    label: str
+    script: dict[str, Any] | None = None
+
+
+class Runbook:
+    """What a text has typed on a cluster; the steps and expectations of that cluster's scenario are not taken."""
+
+    def __init__(
+        self, data: bytes | str, file: str, cluster: Scenario, *, on: str | None, pace: Span, inputs: Inputs = NO_INPUTS
+    ) -> None:
+        """`file`: how errors call the text; the files that it names stand beside it. Raises ScenarioError."""
+        self.cluster = cluster
+        self.lines: list[Line] = []
+        self._source = Beside(file, Path(file).parent)
+        self._source.code_page = cluster.code_page
+        self._pace = (pace.low, pace.high) if isinstance(pace, Window) else (pace, pace)
+        self._passed = (0, 0)
+        self._inputs = inputs
+        self._marked = 0  # the last line that is a `failsim: harmless` comment
+        self._nodes: list[tuple[str | None, ...]] = [(on,)]
+        typed = list(lines(text_of(data, file, cluster.code_page)))
+        pasted = any(PROMPT.match(line.value) for line in typed)
+        for line in typed:
+            prompt = PROMPT.match(line.value)
+            if prompt is not None:
+                nodes = self._named(line, *prompt.span("node")) if prompt["node"] else self._nodes[-1]
+                shown = prompt[0].partition(">")[0]
+                self._read(line.cut(prompt.end()), nodes, powershell="PS" in shown.upper().split())
+            elif not pasted or begins_a_command(line):
+                self._read(line, self._nodes[-1])
+        if not self.lines:
+            raise ScenarioError(
+                file, 1, 1, "no commands found; expected lines such as 'reg add HKLM\\SOFTWARE\\... /f'"
+            )
+
+    def scenario(self, *, failing: str | None = None) -> Scenario:
+        """The scenario. `failing`: the node that loses power afterwards."""
+        items = [_step(line, first=not number) for number, line in enumerate(self.lines)]
+        try:
+            steps = Steps(self._source, self.cluster.cluster).steps(Item(items, 1, 1), None)
+        except ScenarioError as error:
+            raise ScenarioError(error.file, error.line, error.column, error.problem + self._option(error)) from None
+        written = [
+            (step, {key: value for key, value in item.data().items() if key != "line" or isinstance(step.act, Script)})
+            for step, item in zip(steps, items, strict=True)
+        ]
+        low, high = (passed + pace for passed, pace in zip(self._passed, self._pace, strict=True))
+        pace = " to ".join(format_time(time) for time in dict.fromkeys(self._pace))
+        return build(
+            self.cluster,
+            self._source,
+            written,
+            failing=failing,
+            after=low if low == high else Window(low, high),
+            detail=f": {pace} from line to line",
+        )
+
+    def _option(self, error: ScenarioError) -> str:
+        """The option that would settle an error at a variable, or at a command that failsim does not model."""
+        for typed in (line.command for line in self.lines if error.file == self._source.file):
+            for found in _SUPPLIABLE.finditer(typed.value):
+                if typed.place(found.start()) != (error.line, error.column):
+                    continue
+                if found["command"] is None:
+                    return f", or add --env {found['percent'] or found['env']}=VALUE"
+                if not is_modelled_change(found["command"]):
+                    return f"; {explained(found['command'], '')[1] or MARK_HARMLESS}"
+        return ""
+
+    def _read(self, line: Typed, nodes: tuple[str | None, ...], *, powershell: bool = False) -> None:
+        """Take a line, typed on these nodes: it leads to another node or back, or is a step or several."""
+        if not line.value or REMARK.match(line.value) or line.value.startswith(":"):
+            self._marked = line.line if _MARKED.search(line.value) else self._marked
+            return
+        if tool_of(line) in LEAVES:
+            self._nodes = self._nodes[:-1] or self._nodes
+            return
+        opened = SESSION.fullmatch(line.value)
+        if opened is not None:
+            self._pass(line, *self._pace)
+            self._nodes.append(self._named(line, *opened.span("nodes")))
+            return
+        shell = "powershell" if powershell else shell_for(line.value)
+        script = self._with_inputs(line, shell)
+        if script is not None:
+            self._pass(line, *self._pace)
+            for node in nodes:
+                self.lines.append(Line(line, self._passed, node, f"line {line.line}", script))
+                self._passed = (0, 0)
+            return
+        names = names_of(self.cluster.cluster)
+        try:
+            found = pieces(line.value, shell, names, nodes[0] or names.nodes[0])
+        except CommandError as error:
+            raise self._source.fail(line, error.problem, error.offset) from None
+        if found is None:
+            found = [Piece(line.value, 0)]
+        if found:
+            self._pass(line, *self._pace)
+        for piece in found:
+            if piece.wait:
+                self._pass(line, piece.wait, piece.wait)
+            else:
+                self._take(line, piece, found, nodes)
+
+    def _with_inputs(self, line: Typed, shell: str) -> dict[str, Any] | None:
+        """The `script:` step for a line that is marked harmless, or names a harmless command or a supplied variable."""
+        names = (*map(command_name, self._inputs.harmless), *self._inputs.environment)
+        named = any(re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", line.value, re.IGNORECASE) for name in names)
+        above = _COMMENT[shell] if 0 < self._marked == line.line - 1 else ""
+        if not (named or above or _MARKED.search(line.value)):
+            return None
+        if re.search(r"\$env:", line.value, re.IGNORECASE) and not re.search(r"%\w+%", line.value):
+            shell, above = "powershell", above and _COMMENT["powershell"]
+        text = as_in_a_file(line.value) if shell == "cmd" else line.value
+        return {"shell": shell, "script": above + text, "line": line.line - bool(above), **as_keys(self._inputs)}
+
+    def _take(self, line: Typed, piece: Piece, found: Sequence[Piece], nodes: tuple[str | None, ...]) -> None:
+        """Take one command of a line, as a step on its node."""
+        command = line.cut(piece.offset, piece.offset + len(piece.text))
+        if command.value != piece.text.strip():  # in other words
+            command = Typed(piece.text, [(0, *line.place(piece.offset))])
+        beside = [each for each in found if each.node == piece.node and line.place(each.offset)[0] == command.line]
+        number = next(at for at, each in enumerate(beside, 1) if each is piece)
+        of_several = f", command {number}" if len(beside) > 1 else ""
+        on = (piece.node,) if piece.node is not None else nodes
+        if tool_of(command) == "net" and on == (None,):
+            # Who stops the cluster service of the node before her starts it there, not where a service is up.
+            on = self.cluster.cluster.nodes[:1]
+        apart = len({each.node for each in found}) > 1
+        for node in on:
+            there = f" on {node}" if apart else ""
+            self.lines.append(Line(command, self._passed, node, f"line {command.line}{of_several}{there}"))
+            self._passed = (0, 0)
+
+    def _pass(self, command: Typed, low: int, high: int) -> None:
+        """Let so much time pass before what follows. Raises ScenarioError."""
+        self._passed = self._passed[0] + low, self._passed[1] + high
+        if self._passed[1] + self._pace[1] > LONGEST:
+            raise self._source.fail(command, "the delays add up to more than 100 years; shorten them")
+
+    def _named(self, line: Typed, start: int, end: int) -> tuple[str, ...]:
+        """The nodes that are named there, between commas. Raises ScenarioError."""
+        found = []
+        for name in line.value[start:end].split(","):
+            found.append(self._source.known(line.cut(start, start + len(name)), self.cluster.cluster.nodes, "node"))
+            start += len(name) + 1
+        return tuple(found)
+
+
+def _step(line: Line, *, first: bool) -> Item:
+    """The step of a scenario that types a line."""
+    on = {} if line.node is None else {"on": line.node}
+    does = line.script or {"do": "", "as": line.label, "line": line.command.line}
+    step = item_of({**_when(line.after, first=first), **on, **does})
+    if line.script is None:
+        step.value["do"] = line.command
+    else:
+        step.value["script"].line, step.value["script"].column = line.command.line, line.command.column
+    step.line, step.column = line.command.line, line.command.column
+    return step
+
+
+def _when(after: tuple[int, int], *, first: bool) -> dict[str, Any]:
+    """When a step comes: so long after the one before; the first counts from the beginning."""
+    if after == (0, 0) and not first:
+        return {}
+    low, high = (("" if first else "+") + format_time(time) for time in after)
+    return {"at": low if low == high else {"between": [low, high]}}

@@ -1,0 +1,133 @@
+"""A runbook that is a script: its shell runs it, and what it types depends on what it finds on the cluster.
+
+Errors:   `ScenarioError`, with the script's own line and column.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from pathlib import Path, PureWindowsPath
+
+from failsim.cluster.profile import Span
+from failsim.commands.arguments import find
+from failsim.commands.transcript import text_of
+from failsim.procedure.line_by_line import NO_INPUTS, Runbook
+from failsim.procedure.scenario_builder import build, written_span
+from failsim.scenario.loading.source import Beside
+from failsim.scenario.model import Scenario, Script, Step
+from failsim.shells.detect import Form, as_script, detect, is_script, is_transcript
+from failsim.shells.environment import Surroundings, SyntaxProblem, names_of
+from failsim.shells.input_validation import as_keys, check_fit, with_inputs
+from failsim.shells.inputs import Inputs
+from failsim.shells.launch import start
+from failsim.syntax.yaml_document import ScenarioError
+
+__all__ = ["AFTERWARDS", "Scripted", "is_script", "is_transcript", "procedure", "taken_for_talk"]
+
+AFTERWARDS = 30_000_000
+"""How long after the script the node that hosts what it changed loses power, where no pace is given."""
+
+
+_HEAD = re.compile(r"(?:\s|<#(?s:.*?)#>|@echo off|(?:#|::|@?rem\b).*)*+", re.IGNORECASE)
+_RUN_ON = re.compile(
+    r"^[^\w\n]*(?:(?:rem|please|must|to|be)\s+)*(?:run|executed?)\s+(?:(?:this|it|me|script|only|locally)\s+)*"
+    r"on:?\s+([\w-]+)(?:\s+(?:only|as \w+))?[^\w\n]*$",
+    re.IGNORECASE | re.MULTILINE,
+)
+
+
+def _meant_for(text: str, nodes: tuple[str, ...]) -> str:
+    """The node that the remarks above a script name, `# Run this on DB2`, or else the first."""
+    head = _HEAD.match(text)
+    said = None if head is None else _RUN_ON.search(head[0])
+    return (None if said is None else find(said[1], nodes)) or nodes[0]
+
+
+def procedure(
+    data: bytes | str, file: str, cluster: Scenario, *, on: str | None, pace: Span | None, inputs: Inputs = NO_INPUTS
+) -> Runbook | Scripted:
+    """What a text does on a cluster: line by line, or in the shell that it needs.
+
+    Raises ScenarioError, and InputError for inputs that such a text cannot take.
+    """
+    text, first = text_of(data, file, cluster.code_page), cluster.cluster.nodes[0]
+    if not text.strip():
+        raise ScenarioError(
+            file, 1, 1, "the file is empty; check that it was saved and not overwritten by a '>' redirect"
+        )
+    around = Surroundings(names_of(cluster.cluster), on or first, {}, cluster.machines[first], inputs=inputs)
+    detected = detect(text, file, around)
+    if detected.is_file:
+        return Scripted(text, file, cluster, detected.form, on=on, pace=pace, inputs=inputs)
+    if re.search(r"^scenario:\s", text, re.MULTILINE):
+        raise ScenarioError(
+            file, 1, 1, "this file is a scenario, not a script or ticket; use 'failsim run' for scenarios"
+        )
+    typed = AFTERWARDS if pace is None else pace
+    if detected.form is Form.COMMANDS:
+        check_fit(inputs, None, around)
+        try:
+            found = Runbook(text, file, cluster, on=on, pace=typed, inputs=inputs)
+            found.scenario()
+            return found
+        except ScenarioError:
+            detected = detect(text, file, around, line_by_line=False)
+            if detected.form is Form.COMMANDS:
+                raise
+    return Scripted(as_script(detected), file, cluster, detected.form, on=on, pace=typed, inputs=inputs)
+
+
+def taken_for_talk(scenario: Scenario) -> dict[int, str]:
+    """The sentences of a procedure that are taken to change nothing, by their lines."""
+    script = scenario.steps[0].act
+    if not isinstance(script, Script) or script.shell != "prose":
+        return {}
+    from failsim.tickets.reader import talk_in  # noqa: PLC0415 - only where a text is read
+
+    return talk_in(script.text, names_of(scenario.cluster), scenario.machines[script.node])
+
+
+class Scripted:
+    """What a script does on a cluster; the steps and expectations of that cluster's scenario are not taken."""
+
+    def __init__(
+        self,
+        data: bytes | str,
+        file: str,
+        cluster: Scenario,
+        shell: str,
+        *,
+        on: str | None,
+        pace: Span | None,
+        inputs: Inputs = NO_INPUTS,
+    ) -> None:
+        """`file`: how errors call the text; the files that it names stand beside it. Raises ScenarioError."""
+        self.cluster = cluster
+        self._pace = pace
+        self._source = Beside(file, Path(file).parent)
+        self._source.code_page = cluster.code_page
+        text = text_of(data, file, cluster.code_page)
+        node = on or _meant_for(text, cluster.cluster.nodes)
+        files = self._source.named_in(with_inputs(text, inputs))
+        for name, found in files.items():
+            with suppress(ScenarioError):  # the run says what cannot be imported, if it comes to that
+                self._source.parsed(name, found)
+        around = Surroundings(names_of(cluster.cluster), node, files, cluster.machines[node], inputs=inputs)
+        check_fit(inputs, shell, around)
+        try:
+            start(shell, text, around)
+        except SyntaxProblem as problem:
+            before = text[: problem.offset]
+            column = len(before) - (before.rfind("\n") + 1) + 1
+            raise ScenarioError(file, before.count("\n") + 1, column, problem.problem) from None
+        name = PureWindowsPath(file).name
+        self._script = Script(str(shell), text, node, name, pace or 0, files, cluster.code_page, inputs)
+
+    def scenario(self, *, failing: str | None = None) -> Scenario:
+        """The scenario. `failing`: the node that loses power afterwards."""
+        script = self._script
+        pace = {} if self._pace is None else {"pace": written_span(self._pace)}
+        keys = {"on": script.node, "shell": script.shell, "script": script.text, **pace, **as_keys(script.inputs)}
+        after = AFTERWARDS if self._pace is None else self._pace
+        return build(self.cluster, self._source, [(Step(act=script), keys)], failing=failing, after=after)

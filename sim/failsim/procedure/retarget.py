@@ -1,0 +1,106 @@
+"""A line of a procedure as it has its command typed on other nodes than it says."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from failsim.commands.hints import PROMPT
+
+_KEY = re.compile(r"(?<=[\s\"])(?:\\\\[^\\\s]+\\)?((?:HKLM|HKEY_LOCAL_MACHINE)\\|%\w+%|!\w+!|\$\w+)", re.IGNORECASE)
+"""How a key begins, which may be in a variable."""
+
+_REG = re.compile(r"(?<![\w-])reg(?:\.exe)?\s+(?:add|delete)\s", re.IGNORECASE)
+_CONDITION = re.compile(r"\s*@?(?:if|for|foreach)\b", re.IGNORECASE)
+REMOTE = re.compile(r"\b(?:Invoke-Command|icm|New-PSSession)\b", re.IGNORECASE)
+"""What has a command run on another machine."""
+
+_DONE = re.compile(
+    r"\balready\b|\b(?:have|has|had)\s+(?:\w+\s+)?(?:done|set|changed|typed|run|made|entered|put)\b", re.IGNORECASE
+)
+
+
+def reg_sent(line: str, nodes: Sequence[str]) -> str | None:
+    """A `reg` command for the registries of these nodes, one line for each; None if the line has none."""
+    program, prompt = _REG.search(line), PROMPT.match(line)
+    key = None if program is None else _KEY.search(line, program.end())
+    if program is None or key is None:
+        return None
+    start = prompt.end() if prompt is not None else len(line) - len(line.lstrip())
+    before, after = line[: key.start()], line[key.end() :]
+    lines = [rf"{before}\\{node}\{key[1]}{after}" for node in nodes]
+    if program.start() > start and "|" not in line and not _CONDITION.match(line):  # the step's text is said once
+        lines[1:] = [" " * program.start() + each[program.start() :] for each in lines[1:]]
+    return "\n".join(lines)
+
+
+def _one_of(nodes: Sequence[str]) -> str:
+    return rf"(?:{'|'.join(map(re.escape, sorted(nodes, key=len, reverse=True)))})"
+
+
+def named(line: str, nodes: Sequence[str]) -> str | None:
+    """The node that a line names first."""
+    found = re.search(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])", line, re.IGNORECASE)
+    return None if found is None else found[0]
+
+
+def session(lines: Sequence[str], number: int) -> list[int]:
+    """The lines that were typed in the same session on another node as this one, and what opened it."""
+    prompt = PROMPT.match(lines[number])
+    node = None if prompt is None else prompt["node"]
+    if not node:
+        return []
+    opens = re.compile(rf"\b(?:Enter-PSSession|etsn)\b.*(?<![\w-]){re.escape(node)}\s*\Z", re.IGNORECASE)
+    prompts = ((at, PROMPT.match(line)) for at, line in enumerate(lines))
+    return [at for at, found in prompts if (found is not None and found["node"] == node) or opens.search(lines[at])]
+
+
+def placed(line: str, nodes: Sequence[str]) -> str | None:
+    """The node on which a sentence has what follows it done: `On NODE1:`, `Log on to NODE1`."""
+    found = re.match(rf"\W*(?:(?:log\s?on|connect|rdp|ssh|go)\s+to|on)\s+({_one_of(nodes)})\b", line, re.IGNORECASE)
+    return None if found is None else found[1]
+
+
+def is_done(line: str) -> bool:
+    """Whether it says that something has been done, which nobody can change."""
+    return _DONE.search(line) is not None
+
+
+def is_shown(lines: Sequence[str], number: int) -> bool:
+    """Whether a line is the one word that a command has answered, as `hostname` does: nobody can change that."""
+    return (
+        number > 0 and PROMPT.match(lines[number - 1]) is not None and bool(re.fullmatch(r"[\w.-]+\s*", lines[number]))
+    )
+
+
+def named_instead(line: str, nodes: Sequence[str]) -> Iterator[str]:
+    """A line that says with one node's name where something is done, with each of the others in its place."""
+    found = re.compile(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])(?!\s+(?:is|has|was|hosts|owns|runs)\b)", re.IGNORECASE)
+    said = {each.lower() for each in found.findall(line)}
+    if len(said) == 1:
+        yield from (found.sub(node, line) for node in nodes if node.lower() not in said)
+
+
+_FILTERED = re.compile(r"(?<=\)\.Name)\s+-[ci]?(?:ne|notin|notlike|notmatch)\s+[$'\"][^\s)]+(?=\s*\))", re.IGNORECASE)
+"""`(Get-ClusterNode).Name -ne $owner`."""
+
+
+def with_all(line: str, nodes: Sequence[str]) -> str | None:
+    """A line that lists some of the nodes, or excepts some, with those that it leaves out; None: it does neither."""
+    name = _one_of(nodes)
+    excepted = re.compile(
+        rf",?\s*\(?\b(?:except|excluding|apart\s+from|other\s+than|but\s+not)\s+(?:for\s+|on\s+)?"
+        rf"{name}(?:(?:\s*,\s*|\s+and\s+|\s+or\s+){name})*\)?(?![\w-])",
+        re.IGNORECASE,
+    )
+    for pattern in (excepted, _FILTERED):
+        if pattern.search(line):
+            return pattern.sub("", line)
+    found = re.search(rf"(?<![\w-])(['\"]?){name}\1(?:(\s*,\s*|\s+)\1{name}\1)+(?![\w-])", line, re.IGNORECASE)
+    if found is None:
+        return None
+    missing = [
+        node for node in nodes if not re.search(rf"(?<![\w-]){re.escape(node)}(?![\w-])", found[0], re.IGNORECASE)
+    ]
+    more = "".join(f"{found[2]}{found[1]}{node}{found[1]}" for node in missing)
+    return f"{line[: found.end()]}{more}{line[found.end() :]}" if missing else None

@@ -1,0 +1,340 @@
+"""A procedure's text with some of its parts in another place, or with more commands.
+
+What moves stays in the smallest block that it has in common with what it moves past: a command leaves a block of code,
+a loop or a condition only with all of it, and comes into none. Numbers and times keep their order, and a sentence that
+names a step by its number goes on meaning the same.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from itertools import pairwise
+from typing import NamedTuple
+
+from failsim.commands.hints import PROMPT
+from failsim.procedure.retarget import REMOTE, named, placed
+from failsim.tickets.layout import page_of
+from failsim.tickets.markup import MARK
+from failsim.tickets.outline import NUMBER, ORDER, PRINTS, TIME, Block, Part, around, is_marked, outline, within
+
+_OPENS = re.compile(
+    r"\b(?:regedit|registry\s+editor|navigate|browse|go\s+to|expand|log\s?(?:on|in)|connect|rdp|ssh"
+    r"|open\s+(?:an?\s+)?(?:elevated\s+)?(?:command|powershell|prompt|cmd))\b(?!.*\b(?:stop|start|offline|online)\b)",
+    re.IGNORECASE,
+)
+"""What leads to where something is typed."""
+
+_SETS = re.compile(r"\s*(?:#.*\n\s*)*(?:set\s+\"?)?(\$?\w+)\s*=(?:[^\n]*|\s*@['\"]\n.*)\Z", re.IGNORECASE | re.DOTALL)
+"""A statement that sets a variable, and nothing else."""
+
+_GOES = re.compile(r"(?:\b(?:cd|sl|pushd)|(?:Set|Push)-Location)\s+(?:-\w+\s+)?[\"']?(?:HKLM:|\$)", re.IGNORECASE)
+_COMES_BACK = re.compile(r"\s*(?:popd|Pop-Location)\s*\Z", re.IGNORECASE)
+"""What goes to a key, from where the paths below it count, and what leaves it."""
+
+_KEY = re.compile(r"\bnew-item\s+(?:-(?:literal)?path\s+)?[\"']?([^\"'\s|}]+)")
+"""A key that is made, in small letters."""
+
+_REFERENCE = re.compile(r"(\bsteps?\s+)((?:\d+|[a-h]\b)(?:\s*(?:,|and|or|&|to|-)\s*(?:\d+|[a-h]\b))*)", re.IGNORECASE)
+_FUNCTION = re.compile(r"\s*(?:function\s+|:)([\w-]+)", re.IGNORECASE)
+
+_BETWEEN = re.compile(r"(\s*(?:;|&&?)\s*)(?=(?:[^'\"]|'[^']*'|\"[^\"]*\")*\Z)")
+"""What stands between commands of one line, and in no quotes."""
+
+_EDITS = re.compile(
+    r"\breg(?:\.exe)?\s+(?:add|delete|import)\b|\b(?:Set|New|Remove|Clear)-Item(?:Property)?\b", re.IGNORECASE
+)
+
+_HAS_COMMAND = re.compile(r"[^`]*`(?:reg\b|\w+-\w+)[^`]* [^`]*`[^`]*", re.IGNORECASE)
+"""A table row with one command in it."""
+
+Item = tuple[int, list[str]]
+"""A part of a block by its place there (-1: it is new), and its lines."""
+
+
+class Move(NamedTuple):
+    """A text in which the lines `moved` now stand above the lines `passed`; both as they were numbered before."""
+
+    text: str
+    moved: tuple[int, ...]
+    passed: tuple[int, ...]
+
+
+class Procedure:
+    """A text by its parts; lines are counted from 0."""
+
+    def __init__(self, text: str, shell: str) -> None:
+        """`shell`: what runs it, `cmd` or `powershell`, or `prose` where somebody types what it says."""
+        self.lines = text.split("\n")
+        self.shell = shell
+        self.prose = shell == "prose"
+        self.root = (
+            page_of(text).outline if self.prose else outline([_as_statement(line) for line in self.lines], prose=False)
+        )
+
+    def instead(self, made: Mapping[int, str | None]) -> str:
+        """The text with other lines in place of some; None: it stays."""
+        return "\n".join(made.get(number) or line for number, line in enumerate(self.lines))
+
+    def before(self, moving: Sequence[int], to: int) -> Move | None:
+        """The text with the parts of these lines before that of another; None: they cannot go there."""
+        found = self._apart([line for line in moving if line > to], to)
+        if found is None:
+            return None
+        block, parts, there = found
+        if there and not self.prose and PRINTS.match(self.lines[block[there - 1].after - 1]):
+            there -= 1  # the message that announces the stop stays with it
+        taken = _with_same(block, {place for part in parts for place in self._led_to(block, part, there)})
+        if there in taken or any(block[place].stays for place in taken):
+            return None
+        if any(block[place].waits and place - 1 not in taken for place in taken):
+            return None
+        passed = [place for place in range(there, taken[-1]) if place not in taken]
+        moved, above = (
+            tuple(n for at in places for n in range(block[at].first, block[at].after)) for places in (taken, passed)
+        )
+        return Move(self._moved(block, taken, there), moved, above)
+
+    def span(self, lines: Sequence[int]) -> range | None:
+        """The lines of the statements that hold these, in their smallest common block; None if there are none."""
+        block = around(self.root, lines)
+        places = sorted(_place(block, line) for line in lines)
+        return None if places[0] < 0 else range(block[places[0]].first, block[places[-1]].after)
+
+    def framed(self, lines: Sequence[int], first: str | None, *last: str) -> str | None:
+        """The text with a command before the parts of these lines, and some behind them; None: there is no way."""
+        block = around(self.root, lines)
+        places = _with_same(block, [_place(block, line) for line in lines])
+        if places[0] < 0:
+            return None
+        if _is_row(self.lines[block[places[0]].first]) and self._like(self.lines[block[places[0]].first], "") is None:
+            places = self._whole_table(block, places)
+        items = self._items(block)
+        gaps = self._gaps(block)
+        behind = [(command, places[-1] + 1, places[-1]) for command in reversed(last)]
+        for command, at, beside in (*behind, *([] if first is None else [(first, places[0], places[0])])):
+            line = self.lines[block[beside].first]
+            made = self._like(line, command) or (self._beside_table(command, block[beside], below=at > beside))
+            if made is None:
+                return None
+            items.insert(at, (-1, [made]))
+            gaps.insert(at - 1 if at > beside else at, [])
+        return self._rebuilt(block, items, gaps)
+
+    def where(self, lines: Sequence[int], to: int, nodes: Sequence[str]) -> str | None:
+        """The node where a sentence has these lines typed, if they pass it on their way up to another line."""
+        found = self._apart([line for line in lines if line > to], to) if self.prose else None
+        if found is None:
+            return None
+        block, parts, there = found
+        own = [line for part in parts for line in self._of(block[part])]
+        passed = [line for place in range(there, parts[0]) for line in self._of(block[place])]
+        said = [node for line in passed if (node := placed(line[_mark_end(line) :], nodes)) is not None]
+        return said[-1] if said and not any(named(line, nodes) for line in own) else None
+
+    def within_line(self, line: int) -> str | None:
+        """The text with what a line does to a registry before all else that it does; None: it does one thing."""
+        pieces = _BETWEEN.split(self.lines[line].strip())
+        edits = [piece for piece in pieces[::2] if _EDITS.search(piece)]
+        order = [*edits, *(piece for piece in pieces[::2] if piece not in edits)]
+        if order == pieces[::2] or not edits:
+            return None
+        pieces[::2] = order
+        made = _indent(self.lines[line]) + "".join(pieces)
+        return "\n".join([*self.lines[:line], made, *self.lines[line + 1 :]])
+
+    def callers(self, line: int) -> list[int]:
+        """Where the function is called in which a line stands."""
+        opened = [self.lines[part.first] for part in within(self.root, line)]
+        if not self.prose and not any(map(_FUNCTION.match, opened)):  # in a batch file it has a label
+            opened = [each for each in self.lines[:line] if each.startswith(":")][-1:]
+        names = [found[1] for each in opened if (found := _FUNCTION.match(each))]
+        calls = re.compile(rf"(?<![\w-])(?:{'|'.join(map(re.escape, names))})(?![\w-])", re.IGNORECASE)
+        return [
+            number
+            for number, each in enumerate(self.lines if names else ())
+            if calls.search(each) and not _FUNCTION.match(each) and "goto" not in each.lower()
+        ]
+
+    def is_sent(self, line: int) -> bool:
+        """Whether a line runs on another machine already: from there nobody reaches a third."""
+        return any(REMOTE.search(self.lines[at]) for at in self.openings(line))
+
+    def openings(self, line: int) -> list[int]:
+        """The lines that open the statements around a line, the outermost first."""
+        outer = within(self.root, line)[:-1]
+        return [at for part in outer for at in range(part.first, next(b[0].first for b in part.blocks if b))]
+
+    # --- how it is done
+
+    def _apart(self, moving: Sequence[int], to: int) -> tuple[Block, list[int], int] | None:
+        """The block in which these lines and the other one are in different parts, and the places of those."""
+        if not moving:
+            return None
+        block = around(self.root, {*moving, to})
+        there, parts = _place(block, to), sorted({_place(block, line) for line in moving})
+        return None if there in parts or -1 in (there, *parts) else (block, parts, there)
+
+    def _led_to(self, block: Block, part: int, there: int) -> Iterator[int]:
+        """A part, and what must stay with it: what leads to it and back, or sets its variables."""
+        yield part
+        told, near = "\n".join(self._of(block[part])), True
+        for place in reversed(range(there + 1, part)):
+            above = "\n".join(self._of(block[place]))
+            sets = _SETS.match(above)
+            near = near and self.prose and _OPENS.search(above) is not None
+            made = {
+                *_KEY.findall(above.lower()),
+                *([sets[1].lower()] if sets is not None else []),
+            }
+            if near or _GOES.search(above) or any(each in told.lower() for each in made):
+                told += above
+                yield place
+        if _GOES.search(told) and part + 1 < len(block) and _COMES_BACK.match(self.lines[block[part + 1].first]):
+            yield part + 1
+
+    def _beside_table(self, command: str, row: Part, *, below: bool) -> str | None:
+        """A command above or below a table, with a blank line between them; None if the part is no row."""
+        if "|" not in self.lines[row.first]:
+            return None
+        return f"\n{command}" if below else f"{command}\n"
+
+    def _whole_table(self, block: Block, places: Sequence[int]) -> list[int]:
+        """The places of the line that introduces a table, and of its last row."""
+        first, last = places[0], places[-1]
+        while first and _is_row(self.lines[block[first - 1].first]):
+            first -= 1
+        while last + 1 < len(block) and _is_row(self.lines[block[last + 1].first]):
+            last += 1
+        return [first - (first > 0 and self.lines[block[first - 1].after - 1].rstrip().endswith(":")), last]
+
+    def _of(self, part: Part) -> list[str]:
+        return self.lines[part.first : part.after]
+
+    def _items(self, block: Block) -> list[Item]:
+        return [(place, self._of(part)) for place, part in enumerate(block)]
+
+    def _gaps(self, block: Block) -> list[list[str]]:
+        """The blank lines behind each part but the last."""
+        return [self.lines[one.after : other.first] for one, other in pairwise(block)]
+
+    def _moved(self, block: Block, parts: Sequence[int], to: int) -> str:
+        """The text with some parts of a block before another one (their number: at its end)."""
+        items = self._items(block)
+        gaps = self._gaps(block)
+        above = [item for item in items if item[0] < to and item[0] not in parts]
+        below = [item for item in items if item[0] >= to and item[0] not in parts]
+        order = [*above, *(items[part] for part in parts), *below]
+        if not all(gaps):  # else each is a paragraph, and so they stay
+            first, after = len(above), len(above) + len(parts)
+            before = [[], *gaps]
+            stood = [before[place] or before[_first_of_run(place, parts)] for place, _ in order]
+            if to < parts[0] and below:
+                stood[first], stood[after] = before[to], []
+            stood[first + (to < parts[0]) : after] = [[]] * (after - first - (to < parts[0]))
+            gaps = stood[1:]
+        return self._rebuilt(block, order, gaps)
+
+    def _rebuilt(self, block: Block, items: Sequence[Item], gaps: Sequence[list[str]]) -> str:
+        """The text with these in place of a block's parts, numbered as they were."""
+        new = self._numbered(block, items) if self.prose else {}
+        made = [line for (_, lines), gap in zip(items, [*gaps, []], strict=True) for line in (*lines, *gap)]
+        text = [*self.lines[: block[0].first], *made, *self.lines[block[-1].after :]]
+        everywhere = [found[2] for line in self.lines if (found := NUMBER.match(line))]
+        if all(everywhere.count(each) == 1 for each in new):  # else nobody knows which step a sentence means
+            text = [_referring(line, new) for line in text]
+        return "\n".join(text)
+
+    def _numbered(self, block: Block, items: Sequence[Item]) -> dict[str, str]:
+        """Give the parts the numbers and times that stood there, counted on for new ones; what each number is now."""
+        new: dict[str, str] = {}
+        for pattern in (NUMBER, TIME, ORDER) if len(items) == len(block) else (NUMBER,):
+            marks = [found[2] for part in block if (found := pattern.match(self.lines[part.first]))]
+            right = ""
+            for place, lines in items:
+                found = pattern.match(lines[0])
+                if found is None:
+                    continue
+                right = marks.pop(0) if marks else _next(right)
+                if pattern is NUMBER and place >= 0:
+                    new[found[2]] = right
+                below = re.compile(rf"(\s*){re.escape(found[2])}(?=\.\d)")
+                lines[1:] = [below.sub(rf"\g<1>{right}", line) if below.match(line) else line for line in lines[1:]]
+                lines[0] = f"{found[1]}{right}{lines[0][found.end(2) :]}"
+        return new if any(one != other for one, other in new.items()) else {}
+
+    def _like(self, line: str, command: str) -> str | None:
+        """A command as a line beside another: behind a prompt or a number, or in a row of a table."""
+        prompt = PROMPT.match(line)
+        if prompt is not None:
+            return prompt[0] + command
+        if self.prose and (_is_row(line) or (is_marked(line) and line.count("|") > 1)):
+            return re.sub(r"`[^`]* [^`]*`", lambda _: f"`{command}`", line) if _HAS_COMMAND.fullmatch(line) else None
+        if not self.prose or not is_marked(line):
+            return _indent(line) + command
+        return line[: _mark_end(line)] + command
+
+
+def _as_statement(line: str) -> str:
+    """A line for the outline, in which a message is a statement of its own: it does not move with an edit."""
+    return f"print {line}" if PRINTS.match(line) else line
+
+
+def _is_row(line: str) -> bool:
+    return line.lstrip().startswith("|")
+
+
+def _mark_end(line: str) -> int:
+    mark = MARK.match(line)
+    return 0 if mark is None else mark.end()
+
+
+def _place(block: Block, line: int) -> int:
+    return next((place for place, part in enumerate(block) if part.has(line)), -1)
+
+
+def _first_of_run(place: int, parts: Sequence[int]) -> int:
+    """The first of the parts that stand in a row just before a place, or the place."""
+    while place - 1 in parts:
+        place -= 1
+    return place
+
+
+def _with_same(block: Block, parts: Collection[int]) -> list[int]:
+    """The parts, with those that say only that it is the same elsewhere, and with what those mean."""
+    found = set(parts)
+    for place in range(1, len(block)):
+        if block[place].same and place - 1 in found:
+            found.add(place)
+    for place in reversed(range(1, len(block))):
+        if block[place].same and place in found:
+            found.add(place - 1)
+    return sorted(found)
+
+
+def _referring(line: str, new: Mapping[str, str]) -> str:
+    """A line, where it names steps by their numbers with those that they have now."""
+    mark = NUMBER.match(line)
+    start = 0 if mark is None else mark.end()
+    return line[:start] + _REFERENCE.sub(lambda found: found[1] + _renamed(found[2], new), line[start:])
+
+
+def _renamed(text: str, new: Mapping[str, str]) -> str:
+    """`2`, `1 and 2`, `1 to 3`, with other numbers."""
+    span = re.fullmatch(r"(\d+)(\s*(?:to|-)\s*)(\d+)", text)
+    if span is None:
+        return re.sub(r"\d+|\b[a-h]\b", lambda number: new.get(number[0], number[0]), text)
+    now = sorted(int(new.get(str(each), each)) for each in range(int(span[1]), int(span[3]) + 1))
+    if now == list(range(now[0], now[-1] + 1)):
+        return f"{now[0]}{span[2]}{now[-1]}"
+    return f"{', '.join(map(str, now[:-1]))} and {now[-1]}"
+
+
+def _next(mark: str) -> str:
+    """The number behind a number: `4`, `2.4`, `d`."""
+    head, dot, last = mark.rpartition(".")
+    return f"{head}{dot}{int(last) + 1}" if last.isdecimal() else chr(ord(last) + 1)
+
+
+def _indent(line: str) -> str:
+    return line[: len(line) - len(line.lstrip())]

@@ -1,0 +1,88 @@
+"""The one builder of a procedure's scenario: for scripts, pasted lines and tickets alike."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import lru_cache
+from pathlib import PureWindowsPath
+from typing import Any
+
+from msgspec.structs import replace
+
+from failsim.cluster.profile import Profile, Span, Window
+from failsim.history.expect import PROCEDURE
+from failsim.scenario.loading.source import Source
+from failsim.scenario.model import After, Fault, FaultKind, Scenario, Step
+from failsim.scenario.times import format_time
+from failsim.syntax.yaml_document import compose
+from failsim.syntax.yaml_writer import write
+
+Written = tuple[Step, dict[str, Any]]
+"""A step, and its keys in YAML."""
+
+
+def build(
+    cluster: Scenario,
+    source: Source,
+    steps: Sequence[Written],
+    *,
+    failing: str | None,
+    after: Span,
+    detail: str = "",
+) -> Scenario:
+    """The scenario that runs these steps on a cluster. The cluster's own steps and expectations are dropped.
+
+    `failing`: the node that loses power, `after` the last step.
+    `detail`: an addition to the title.
+    """
+    name, of = (PureWindowsPath(file).name for file in (source.file, cluster.file))
+    title = f"{name} on the cluster of {of or cluster.title}{detail}"
+    if failing is not None:
+        crash = Step(act=Fault(FaultKind.CRASH, node=failing), when=After(after))
+        steps = (*steps, (crash, {"at": written_span(after, "+"), "fault": "crash", "node": failing}))
+        title += f", then {failing} loses power"
+    found = replace(
+        cluster,
+        title=title,
+        about="",
+        steps=tuple(step for step, _ in steps),
+        until=None,
+        choices={},
+        expect=PROCEDURE,
+        file="",
+        sha256="",
+        text="",
+        remarks=tuple(source.remarks),
+    )
+    if source.read or not cluster.text:
+        return found
+    return replace(found, text=as_text(found, cluster, [keys for _, keys in steps]))
+
+
+def as_text(scenario: Scenario, cluster: Scenario, steps: list[dict[str, Any]]) -> str:
+    """The scenario on the other one's cluster as YAML, which needs no file beside it."""
+    kept = _cluster_as_text(cluster.text, cluster.file, scenario.generation)
+    expect = {"changes": str(PROCEDURE.changes)}
+    return write({"scenario": scenario.title}) + kept + write({"steps": steps, "expect": expect})
+
+
+@lru_cache(16)
+def _cluster_as_text(text: str, file: str, generation: Profile | None) -> str:
+    """What is taken of a scenario: the same for every text that is tried on it."""
+    document = compose(text.encode("utf-8", "surrogatepass"), file).data()
+    kept = {part: document[part] for part in ("cluster", "registry", "may") if part in document}
+    return write(kept | {"cluster": with_profile(kept["cluster"], generation)})
+
+
+def with_profile(cluster: dict[str, Any], profile: Profile | None) -> dict[str, Any]:
+    """A `cluster:` section with a profile override applied. The override uses its profile's default release."""
+    if profile is None:
+        return cluster
+    return {key: each for key, each in cluster.items() if key != "release"} | {"profile": str(profile)}
+
+
+def written_span(span: Span, sign: str = "") -> Any:
+    """A time, or a window of times, as a scenario has it."""
+    if isinstance(span, Window):
+        return {"between": [f"{sign}{format_time(time)}" for time in (span.low, span.high)]}
+    return f"{sign}{format_time(span)}"

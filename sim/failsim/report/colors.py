@@ -1,0 +1,20 @@
+"""The colours of fates, in figures and notebooks: Okabe and Ito's, which colour-blind readers tell apart."""
+
+from __future__ import annotations
+
+from failsim.history.fates import Fate
+
+ORANGE, SKY, GREEN, YELLOW = "#E69F00", "#56B4E9", "#009E73", "#F0E442"
+BLUE, VERMILLION, PURPLE = "#0072B2", "#D55E00", "#CC79A7"
+GREY, PALE, FAINT = "#6E6E6E", "#E4E4E4", "#F6F6F6"
+
+COLOURS = {
+    Fate.KEPT: GREEN,
+    Fate.SUPERSEDED: BLUE,
+    Fate.LOST: VERMILLION,
+    Fate.STRANDED: ORANGE,
+    Fate.PENDING: YELLOW,
+    Fate.UNPROTECTED: PURPLE,
+    Fate.UNKNOWN: SKY,
+    Fate.REJECTED: GREY,
+}

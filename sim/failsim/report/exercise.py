@@ -1,0 +1,39 @@
+"""A run for a class that is to say first what becomes of the change: what is typed and what breaks, and no more."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from rich.console import Console
+
+from failsim.history import events
+from failsim.judge.verdict import Verdict
+from failsim.judge.wording import clock, enumerated
+from failsim.report.terminal import say
+
+
+def ask(verdict: Verdict, out: Console) -> None:
+    """The question: the cluster, what happens to it, and which change is meant."""
+    begin = verdict.begin
+    for name, resource in begin.resources.items():
+        keys = [f"HKLM\\{each.key}" for each in begin.checkpoints if each.resource == name]
+        covers = f"; its checkpoint covers {enumerated(keys)}" if keys else ""
+        say(out, f"{name} is {resource.state} on {resource.node}{covers}.")
+    out.print()
+    for line in _typed(verdict):
+        say(out, line, hang=2)
+    out.print()
+    labels = [f"'{label}'" for label in verdict.writes.labels]
+    say(out, f"What happens to {enumerated(labels) if labels else 'the registry changes'}?", style="bold")
+
+
+def _typed(verdict: Verdict) -> Iterator[str]:
+    for event in verdict.history:
+        match event:
+            case events.Command():
+                by = "" if event.by == events.OPERATOR else f", run by {event.by}"
+                label = f"  ({event.label}{by})" if event.label else ""
+                yield f"{clock(event.at)}  {event.node}  {event.text}{label}"
+            case events.Fault():
+                what = " ".join([event.fault, *event.parameters.values()])
+                yield f"{clock(event.at)}  {event.node or ''}  fault: {what}"

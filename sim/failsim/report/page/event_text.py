@@ -1,0 +1,190 @@
+"""Every event in words, and the group under which people look for it.
+
+The sentence leaves out time and node, which the page shows beside it.
+"""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from typing import assert_never
+
+from failsim.history import events
+from failsim.history.events import AnyEvent, Change
+from failsim.judge.explain import of_misfit
+from failsim.registry import as_typed
+
+
+class Group(StrEnum):
+    """What an event is, as the page's filter names it; the order is the filter's."""
+
+    COMMANDS = "commands"
+    WRITES = "writes"
+    SAVES = "saves"
+    RESTORES = "restores"
+    STATES = "states"
+    FAULTS = "faults"
+    LOG = "event log"
+    ENGINE = "internal"
+
+
+def group(event: AnyEvent) -> Group:
+    """Where the filter puts it."""
+    match event:
+        case events.Command() | events.Completed() | events.PassedOver():
+            return Group.COMMANDS
+        case events.Write():
+            return Group.WRITES
+        case (
+            events.Saved()
+            | events.SaveFailed()
+            | events.WatchEnded()
+            | events.CheckpointAdded()
+            | events.CheckpointRemoved()
+        ):
+            return Group.SAVES
+        case events.Restored() | events.RestoreFailed() | events.Merged() | events.Quarantined():
+            return Group.RESTORES
+        case events.Fault() | events.ImageDamaged() | events.HiveReverted():
+            return Group.FAULTS
+        case events.EventLog():
+            return Group.LOG
+        case events.Notified() | events.SaveStarted() | events.HiveFlushed() | events.Begin() | events.End():
+            return Group.ENGINE
+        case _:
+            return Group.STATES
+
+
+def sentence(event: AnyEvent) -> str:
+    """What happened, in words."""
+    match event:
+        case events.Begin(profile=profile, policy=policy):
+            return f"The simulation starts: profile {profile}, policy {policy}"
+        case events.Command(by=by, text=text, error=error):
+            who = "" if by == events.OPERATOR else f"{by}: "
+            failed = "" if error is None else f" fails with {error.name} ({error.number})"
+            return f"{who}{text}{failed}"
+        case events.Completed(error=error):
+            failed = "" if error is None else f" with {error.name} ({error.number})"
+            return f"The command finishes{failed}"
+        case events.PassedOver(line=line, text=text, why=why):
+            return f"Line {line} is skipped ({why}): {text}"
+        case events.Write():
+            return _write(event)
+        case events.Notified(resource=resource, key=key):
+            return f"{resource}: the cluster detects a change to {key}"
+        case events.WatchEnded(resource=resource, key=key):
+            return f"{resource}: {key} was deleted, so the cluster no longer saves changes to it"
+        case events.SaveStarted(resource=resource, version=version, trigger=trigger):
+            return f"{resource}: the cluster starts to save checkpoint version {version} (trigger: {trigger})"
+        case events.Saved(resource=resource, version=version, trigger=trigger, writes=writes):
+            return f"{resource}: checkpoint version {version} is saved{_held(writes)} (trigger: {trigger})"
+        case events.SaveFailed(resource=resource, error=error):
+            return f"{resource}: saving the checkpoint fails with {error.name} ({error.number})"
+        case events.Restored(resource=resource, version=version, undone=undone):
+            return f"{resource}: checkpoint version {version} is restored{_undoing(undone)}"
+        case events.RestoreFailed(resource=resource, error=error):
+            return f"{resource}: the restore fails with {error.name} ({error.number}); the local key is unchanged"
+        case events.Merged(resource=resource, changes=changes, writes=writes):
+            return f"{resource}: {_changes(len(changes))} merged into the checkpoint{_of(writes)}"
+        case events.Quarantined(resource=resource, changes=changes, file=file, writes=writes):
+            return f"{resource}: {_changes(len(changes))} quarantined in {file}{_of(writes)}"
+        case events.ResourceState(resource=resource, state=state):
+            return f"{resource} is {state}"
+        case events.ProcessStarted(resource=resource):
+            return f"The {resource} process starts and reads this node's registry"
+        case events.ProcessEnded(resource=resource, reason=reason, misfit=misfit):
+            ends = {"stopped": "stops", "died": "crashes", "killed": "is killed", "terminated": "is terminated"}[reason]
+            because = "" if misfit is None else f" because of {of_misfit(misfit)}"
+            return f"The {resource} process {ends}{because}"
+        case events.ResourceCreated(resource=resource, group=name):
+            return f"{resource} is created in {name}"
+        case events.ResourceMoved(resource=resource, group=name):
+            return f"{resource} is moved to {name}"
+        case events.ResourceDeleted(resource=resource):
+            return f"{resource} is deleted"
+        case events.GroupOwner(group=name, owner=owner):
+            return f"{name} is owned by {owner}"
+        case events.NodeState(state=state):
+            return f"The Cluster service is {state}"
+        case events.QuorumOwner(owner=owner):
+            return f"The quorum disk is reserved by {owner}" if owner else "The quorum disk is not reserved"
+        case events.Reservation(action=action):
+            said = {
+                "reset": "Resets the bus, which clears all reservations on the quorum disk",
+                "registered": "Registers with the witness to challenge its owner",
+                "defended": "Keeps its reservation on the witness disk and rejects the other nodes' claims",
+                "preempted": "Takes over the witness, because its owner did not defend it",
+            }
+            return said.get(action, f"Requests a reservation on the quorum disk: {action}")
+        case events.Regroup(stage=stage, nodes=nodes):
+            return f"Membership regroup on {', '.join(nodes)}: {stage} stage"
+        case events.View(members=members):
+            return f"Cluster members: {', '.join(members) or 'none'}"
+        case events.Votes(nodes=nodes, witness=witness):
+            return f"Quorum votes: {', '.join((*nodes, 'the witness') if witness else nodes)}"
+        case events.Fault(fault=fault, parameters=parameters):
+            named = ", ".join(f"{name} {value}" for name, value in parameters.items())
+            return f"Fault: {fault}{f' ({named})' if named else ''}"
+        case events.CheckpointAdded(resource=resource, key=key):
+            return f"{resource}: a checkpoint is added for {key}"
+        case events.CheckpointRemoved(resource=resource, key=key):
+            return f"{resource}: the checkpoint for {key} is removed"
+        case events.DatabaseLoaded(sponsor=sponsor, undone=undone):
+            return f"The cluster database is loaded from {sponsor or 'the quorum disk'}{_undoing(undone)}"
+        case events.DatabaseSaved(trigger=trigger, writes=writes):
+            return f"The cluster database is saved to the quorum disk{_held(writes)} (trigger: {trigger})"
+        case events.DatabaseDamaged(file=file):
+            return f"{file} is damaged on the quorum disk"
+        case events.ImageDamaged(resource=resource, version=version, left=left):
+            rest = "no usable version remains" if left is None else f"version {left} remains"
+            return f"{resource}: checkpoint version {version} is damaged; {rest}"
+        case events.HiveFlushed():
+            return "The registry is flushed to the node's disk"
+        case events.HiveReverted(to=to, undone=undone):
+            state = "last flushed state" if to == "flush" else "state after setup"
+            return f"The registry returns to its {state}{_undoing(undone)}"
+        case events.EventLog(source=source, event_id=number, text=text):
+            return f"{source} {number}: {text}"
+        case events.End(reason=reason):
+            return "The simulation is interrupted" if reason == "interrupted" else "The simulation ends"
+        case _:
+            assert_never(event)
+
+
+def _write(event: events.Write) -> str:
+    rejected = " (rejected)" if event.rejected else ""
+    place = as_typed(event.key) if event.value is None else f"{as_typed(event.key)}\\{event.value or '(default)'}"
+    match event.change:
+        case Change.SET:
+            done = f"= {event.data.show()}" if event.data is not None else "is set"
+        case Change.CREATE:
+            done = "is created"
+        case Change.DELETE:
+            done = "is deleted"
+        case _:
+            assert_never(event.change)
+    over = f", replacing {_ids(event.replaced)}" if event.replaced else ""
+    return f"{place} {done}{rejected}{over}"
+
+
+def _held(writes: tuple[int, ...]) -> str:
+    return f" with {_ids(writes)}" if writes else ""
+
+
+def _undoing(writes: tuple[int, ...]) -> str:
+    return f", reverting {_ids(writes)}" if writes else ""
+
+
+def _of(writes: tuple[int, ...]) -> str:
+    return f" ({_ids(writes)})" if writes else ""
+
+
+def _changes(count: int) -> str:
+    return "1 local change is" if count == 1 else f"{count} local changes are"
+
+
+def _ids(writes: tuple[int, ...]) -> str:
+    """`write 3`, `writes 3, 4`; of many the first few and how many they are."""
+    shown = ", ".join(map(str, writes[:5]))
+    more = f" and {len(writes) - 5} more" if len(writes) > 5 else ""
+    return f"write{'s' if len(writes) > 1 else ''} {shown}{more}"

@@ -1,0 +1,218 @@
+"""The registries over time: what stands in every node and every checkpoint at the start, and what each event changes.
+
+Place:    the registry of a node, its copy of the cluster database included; the image of a checkpoint; what the quorum
+          disk has of the cluster database.
+Cell:     a value of a key, or the key itself, that stands in some place below a key that matters: one that a
+          checkpoint covers or a write touches (the same choice as `registry` of `failsim run --json`).
+Section:  such a key that lies below no other, with the places that have a say in it; what is stored stands first, since
+          the nodes are compared with it.
+Holds:    a delta says what a cell of one place holds after an event, and which writes stand there; the page goes back
+          by what the delta before it said, so that moving in time costs what changes.
+Units:    events are positions in the history, from 0 for `begin`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from failsim.history import events
+from failsim.history.events import AnyEvent
+from failsim.history.ledger import DATABASE, Image, Ledger, Place, cell
+from failsim.judge.history_index import Reading
+from failsim.judge.wording import clock
+from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed, diff, physical, type_name, upcase
+from failsim.report.page.escaping import legible
+from failsim.report.page.interned import Interned
+
+ABSENT, PRESENT = 0, 1
+"""The numbers of what is no data: nothing is there; the key is there."""
+
+FULL = 2_000
+"""So many characters of a value are in the page; the history has them all."""
+
+ImageName = tuple[str, KeyPath]
+Standing = tuple[int, ...]
+
+
+def registries(reading: Reading) -> dict[str, Any]:
+    """Places, sections, cells, values, what stands at the start, and the deltas, as plain data."""
+    return _Fold(reading).folded()
+
+
+class _Fold:
+    """Feeds the history to a ledger of its own and notes what moves."""
+
+    def __init__(self, reading: Reading) -> None:
+        self.history: Sequence[AnyEvent] = reading.history
+        self.ledger = Ledger(reading.begin)
+        self.nodes = reading.begin.nodes
+        self.images: list[ImageName] = list(dict.fromkeys((span.resource, span.key) for span in reading.spans))
+        self.roots = roots(reading)
+        self.keys: Interned[str] = Interned()
+        self.cells: dict[tuple[tuple[str, ...], str | None], int] = {}
+        self.rows: list[tuple[int, str | None, int]] = []
+        self.values: Interned[Value | int] = Interned(ABSENT, PRESENT)
+        self.standings: Interned[Standing] = Interned(())
+        self.deltas: list[tuple[int, int, int, int, int]] = []
+        self.headings: list[tuple[int, int, str]] = []
+
+    def folded(self) -> dict[str, Any]:
+        first = [
+            (place, self._row(path, name), self.values.number(value))
+            for place, tree, at in self._trees()
+            for path, name, value in self._standing_in(tree, at)
+        ]
+        self._head(0)
+        before = self._trees()
+        for index, event in enumerate(self.history[1:], 1):
+            self.ledger.take(event)
+            after = self._trees()
+            for (place, old, at), (_, new, _) in zip(before, after, strict=True):
+                if old is not new:
+                    self._changed(index, place, old, new, at)
+            if isinstance(event, events.Write) and not event.rejected:
+                self._made(index, event)
+            self._head(index)
+            before = after
+        return {
+            "places": self._places(),
+            "sections": [self._section(root) for root in self.roots],
+            "keys": self.keys.all(),
+            "cells": self.rows,
+            "values": [_shown(value) for value in self.values.all()],
+            "standings": self.standings.all(),
+            "first": first,
+            "deltas": [list(column) for column in zip(*self.deltas, strict=True)] or [[], [], [], [], []],
+            "headings": self.headings,
+        }
+
+    def _places(self) -> list[dict[str, Any]]:
+        nodes = [{"kind": "node", "name": legible(node)} for node in self.nodes]
+        images = [
+            {"kind": "image", "name": legible(name), "at": legible(as_typed(physical(key)))}
+            for name, key in self.images
+        ]
+        return [*nodes, *images, {"kind": "database", "name": "quorum disk"}]
+
+    def _section(self, root: KeyPath) -> dict[str, Any]:
+        if root.folded[:1] == (DATABASE,):
+            return {
+                "key": legible(as_typed(root)),
+                "places": [len(self.nodes) + len(self.images), *range(len(self.nodes))],
+            }
+        images = [len(self.nodes) + at for at, (_, key) in enumerate(self.images) if root.covers(physical(key))]
+        return {"key": legible(as_typed(root)), "places": [*images, *range(len(self.nodes))]}
+
+    # --- what stands, and what changes ------------------------------------------------------------------------------
+
+    def _trees(self) -> list[tuple[int, KeyTree | None, KeyPath]]:
+        """Each place with its tree now and the key at which that begins."""
+        ledger, top = self.ledger, KeyPath(())
+        found = [ledger.nodes[node].tree for node in self.nodes]
+        places: list[tuple[int, KeyTree | None, KeyPath]] = [(place, tree, top) for place, tree in enumerate(found)]
+        for name in self.images:
+            image = ledger.newest.get(name)
+            places.append((len(places), None if image is None else image.tree, physical(name[1])))
+        places.append((len(places), EMPTY if ledger.quorum is None else ledger.quorum.tree, top))
+        return [*places, *((place, ledger.copies[node].tree, top) for place, node in enumerate(self.nodes))]
+
+    def _standing_in(self, tree: KeyTree | None, at: KeyPath) -> Iterator[tuple[KeyPath, str | None, Value | int]]:
+        for root in self.roots:
+            if tree is None or not (at.covers(root) or root.covers(at)):
+                continue
+            below = max(root, at, key=len)
+            found = tree.at(below.below(at))
+            for names, key in () if found is None else found.walk():
+                path = KeyPath((*below.names, *names))
+                yield path, None, PRESENT
+                for name, value in key.values.items():
+                    yield path, name, value
+
+    def _changed(self, index: int, place: int, old: KeyTree | None, new: KeyTree | None, at: KeyPath) -> None:
+        if (old is None) != (new is None):
+            self._delta(index, place, at, None, ABSENT if new is None else PRESENT)
+        for change in diff(EMPTY if old is None else old, EMPTY if new is None else new):
+            path = KeyPath((*at.names, *change.path))
+            gone = change.kind == "deleted"
+            value: Value | int | None = (ABSENT if gone else PRESENT) if change.name is None else change.after
+            self._delta(index, place, path, change.name, ABSENT if value is None else value)
+
+    def _made(self, index: int, event: events.Write) -> None:
+        """A write of equal data changes no tree, but it stands there now."""
+        assert event.node is not None
+        here = self.deltas[-1][0] == index if self.deltas else False
+        for node in () if here else event.nodes or (event.node,):
+            value = self.ledger.place_of(node, event.key).value_at(event.key, event.value)
+            shown = value if isinstance(value, Value) else PRESENT if value is True else ABSENT
+            self._delta(index, self.nodes.index(node), event.key, event.value, shown)
+
+    def _delta(self, index: int, place: int, path: KeyPath, name: str | None, value: Value | int) -> None:
+        if not any(root.covers(path) for root in self.roots):
+            return
+        standing = self._place(place, path).standing.get(cell(path, name), ())
+        row, data, by = self._row(path, name), self.values.number(value), self.standings.number(standing)
+        self.deltas.append((index, place, row, data, by))
+
+    def _place(self, place: int, path: KeyPath) -> Place | Image:
+        if place < len(self.nodes):
+            return self.ledger.place_of(self.nodes[place], path)
+        image = place - len(self.nodes)
+        if image == len(self.images):
+            return self.ledger.quorum or Place(EMPTY)
+        return self.ledger.newest.get(self.images[image]) or Image(0, EMPTY, {})
+
+    def _row(self, path: KeyPath, name: str | None) -> int:
+        at = path.folded, None if name is None else upcase(name)
+        row = self.cells.get(at)
+        if row is None:
+            row = self.cells[at] = len(self.rows)
+            section = next(number for number, root in enumerate(self.roots) if root.covers(path))
+            shown = None if name is None else legible(name) or "(default)"
+            self.rows.append((self.keys.number(legible(as_typed(path))), shown, section))
+        return row
+
+    # --- what stands at the head of a place -------------------------------------------------------------------------
+
+    def _head(self, index: int) -> None:
+        """A place's heading at this event, where it has a new one."""
+        event = self.history[index]
+        match event:
+            case events.Begin():
+                for image, name in enumerate(self.images):
+                    self._image_head(index, image, name)
+            case events.Saved() | events.ImageDamaged() | events.CheckpointRemoved():
+                name = event.resource, event.key
+                self._image_head(index, self.images.index(name), name)
+            case _:
+                pass
+
+    def _image_head(self, index: int, image: int, name: ImageName) -> None:
+        found = self.ledger.newest.get(name)
+        at = clock(self.history[index].at)
+        event = self.history[index]
+        text = "not saved" if found is None else f"version {found.version}"
+        if isinstance(event, events.ImageDamaged):
+            text += f", damaged at {at}"
+        elif found is not None:
+            text += f", saved {at}" if index else ", initial"
+        self.headings.append((index, len(self.nodes) + image, text))
+
+
+def roots(reading: Reading) -> list[KeyPath]:
+    """The keys that matter and lie below no other that does."""
+    wanted = {span.physical for span in reading.spans}
+    wanted |= {event.key for _, event in reading.writes.values() if not event.rejected}
+    roots: list[KeyPath] = []
+    for key in sorted(wanted, key=lambda each: (len(each), each)):
+        if not any(root.covers(key) for root in roots):
+            roots.append(key)
+    return sorted(roots)
+
+
+def _shown(value: Value | int) -> list[str]:
+    """A value as people read it: its type, its short form, and the whole where that is longer."""
+    if not isinstance(value, Value):
+        return ["", "present" if value == PRESENT else "absent"]
+    short, whole = value.show(), value.show(FULL)
+    return [type_name(value.type), legible(short), *([legible(whole)] if whole != short else [])]

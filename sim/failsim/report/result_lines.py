@@ -1,0 +1,159 @@
+"""The counts that follow PASS, FAIL or INCONCLUSIVE in the last line of a procedure or a scenario."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from failsim.history.account import Entry
+from failsim.history.fates import Fate
+from failsim.judge.conditions import OwnerCondition
+from failsim.judge.expectations import Subject
+from failsim.judge.result import combined
+from failsim.judge.verdict import Verdict
+from failsim.report import account
+from failsim.report.checked import Checked
+from failsim.report.summary import counted
+
+_ONE_TIMING = "only one timing is possible"
+
+
+def procedure_summary(verdict: Verdict, conditions: Sequence[OwnerCondition] = ()) -> str:
+    """The summary of one run of a procedure, such as `2 of 3 registry changes are lost.`"""
+    if not verdict.passed:
+        return _sentence((*_failures(verdict), *_unresolved(verdict.unresolved)))
+    if not verdict.writes:
+        said = account.without_writes(verdict).removesuffix(".")
+        return _sentence((said[0].lower() + said[1:], *_depends(conditions)))
+    total = len(verdict.writes)
+    every = "both" if total == 2 else f"all {total:,}"
+    changes = "1 registry change survives" if total == 1 else f"{every} registry changes survive"
+    return _sentence((f"{changes} a failover{_if_owned(conditions)}", *_not_reached(verdict.not_reached)))
+
+
+def check_summary(result: Checked, disturbed: Mapping[str, Checked], conditions: Sequence[OwnerCondition] = ()) -> str:
+    """The summary of `--check`. The counts of a failure are those of the shortest failing run."""
+    checks = (result, *disturbed.values())
+    passed = combined(*(each.passed for each in checks))
+    total = sum(each.schedules for each in checks)
+    open_ = [*_unresolved(entry for each in checks for entry in each.unresolved)]
+    if any(each.unfinished for each in checks):
+        open_.append(f"the check {'was interrupted' if checks[-1].interrupted else 'is incomplete'}")
+    if passed:
+        subject = "all registry changes survive" if any(each.writing for each in checks) else "no registry key changes"
+        every = f"every possible timing{' and disturbance' * bool(disturbed)} ({total:,} checked)"
+        if total == 1:
+            parts = [f"{subject}{_if_owned(conditions)}", _ONE_TIMING]
+        else:
+            parts = [f"{subject} in {every}{_if_owned(conditions)}"]
+        parts += _not_reached(result.not_reached)
+    elif passed is None:
+        parts = [*open_, f"no failure was found in {counted(total, 'timing')}"]
+    elif result.passed is False:
+        always = result.complete and all(each.schedules == result.schedules for each in result.failing)
+        when = "in every possible timing" if always else "in at least one timing"
+        failures = " and ".join(_failures(result.shortest)) if result.shortest else "the procedure fails"
+        if always and result.schedules == 1 and not disturbed:
+            parts = [failures, _ONE_TIMING, *open_]
+        else:
+            parts = [f"{failures} {when} ({result.schedules:,} checked)", *open_]
+    else:
+        failing = sum(each.passed is False for each in disturbed.values())
+        parts = [f"the procedure can fail under {failing} of {counted(len(disturbed), 'disturbance')}", *open_]
+    return _sentence(parts)
+
+
+def scenario_summary(verdict: Verdict) -> str:
+    """The summary of one run of a scenario, such as `1 registry change is lost, as expected.`"""
+    expect, failed = verdict.begin.expect, len(verdict.failures)
+    parts = ["the run differs from the recorded one"] if verdict.diverged is not None else []
+    if failed:
+        parts.append(f"{counted(failed, 'expectation')} {_is(failed)} not met")
+    parts += _unresolved(verdict.unresolved)
+    missed = {each.name for each in verdict.failed if each.subject is Subject.WRITES}
+
+    def remark(label: str | None, *, survives: bool) -> str:
+        if label in expect.writes:
+            return "" if label in missed else ", as expected"
+        return ", which 'expect:' does not cover" if expect.stated and not survives and expect.changes is None else ""
+
+    fates = Counter((write.fate, remark(write.label, survives=write.survives)) for write in verdict.writes)
+    for at, ((fate, said), number) in enumerate(sorted(fates.items(), key=lambda each: each[0][0].survives)):
+        outcome = "may be lost" if fate is Fate.UNKNOWN else f"{_is(number)} {fate}"
+        parts.append(f"{f'{number:,}' if at else counted(number, 'registry change')} {outcome}{said}")
+    if not fates:
+        parts.append("no registry change is made")
+    if verdict.passed and verdict.diverged is None and not expect.stated:
+        parts.insert(0, "the scenario has no 'expect:' to check, so nothing can fail")
+    elif verdict.passed and expect.stated and not expect.writes and expect.changes is None:
+        parts.insert(0, "the final state is as expected")
+    return _sentence(parts)
+
+
+def scenarios_summary(verdicts: Sequence[Verdict]) -> str:
+    """The summary of several scenarios."""
+    results = Counter(verdict.passed for verdict in verdicts)
+    words = {False: "failed", None: "could not be fully analyzed", True: "passed"}
+    first, *rest = (result for result in words if results[result])
+    parts = [f"{results[first]:,} of {counted(len(verdicts), 'scenario')} {words[first]}"]
+    parts += [f"{results[result]:,} {words[result]}" for result in rest]
+    passed = [verdict for verdict in verdicts if verdict.passed]
+    if losing := sum(map(_expects_a_loss, passed)):
+        parts.append(f"in {losing:,} of them a change is lost, as expected")
+    if unchecked := sum(not verdict.begin.expect.stated for verdict in passed):
+        parts.append(f"{unchecked:,} {'has' if unchecked == 1 else 'have'} no 'expect:' to check")
+    return _sentence(parts)
+
+
+def _expects_a_loss(verdict: Verdict) -> bool:
+    return any(write.fate is Fate.LOST and write.label in verdict.begin.expect.writes for write in verdict.writes)
+
+
+def _failures(verdict: Verdict) -> Iterator[str]:
+    made = [write for write in verdict.writes if write.fate is not Fate.REJECTED]
+    gone = [write.fate for write in made if not write.survives]
+    if gone:
+        if set(gone) == {Fate.LOST}:
+            outcome = f"{_is(len(gone))} lost"
+        else:
+            outcome = f"{'may' if {Fate.UNKNOWN, Fate.PENDING} & set(gone) else 'will'} not survive a failover"
+        yield f"{f'{len(gone):,} of ' * (len(made) > 1)}{counted(len(made), 'registry change')} {outcome}"
+    courses = verdict.monitor.courses.values()
+    rejected = {each.event.command for each in courses if each.event.rejected}
+    rejected |= {command.id for command, _ in verdict.monitor.rejected_changes()}
+    if rejected:
+        yield f"{counted(len(rejected), 'command')} {_is(len(rejected))} rejected"
+    if any(each.write is None and each.subject is not Subject.COMMANDS for each in verdict.failed):
+        yield "the procedure does not finish"
+
+
+def _unresolved(entries: Iterable[Entry]) -> Iterator[str]:
+    if lines := {(each.location.file, each.location.line) for each in entries}:
+        yield f"{counted(len(lines), 'line')} could not be analyzed"
+
+
+def _not_reached(entries: Iterable[Entry]) -> Iterator[str]:
+    if lines := {(each.location.file, each.location.line) for each in entries}:
+        yield f"{counted(len(lines), 'line')} did not run"
+
+
+def _owned(conditions: Iterable[OwnerCondition]) -> str:
+    return " and ".join(f"{each.owner} owns {each.role}" for each in conditions if each.others)
+
+
+def _if_owned(conditions: Iterable[OwnerCondition]) -> str:
+    owned = _owned(conditions)
+    return f", if {owned}" if owned else ""
+
+
+def _depends(conditions: Iterable[OwnerCondition]) -> Iterator[str]:
+    if owned := _owned(conditions):
+        yield f"this assumes that {owned}"
+
+
+def _is(number: int) -> str:
+    return "is" if number == 1 else "are"
+
+
+def _sentence(parts: Iterable[str]) -> str:
+    return f"{'; '.join(parts)}."

@@ -1,0 +1,209 @@
+"""The commands of a batch file that could change a registry, a service or the cluster, and the jumps between them.
+
+This is read from the text alone, without the interpreter. A variable may hold anything. A set of points is an integer,
+with one bit for each point.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from functools import lru_cache
+from typing import Literal, NamedTuple
+
+from failsim.commands.arguments import CommandError, split
+from failsim.commands.side_effects import command_name, is_harmless, is_query
+from failsim.syntax.batch import (
+    BLANK,
+    DRIVE,
+    Block,
+    For,
+    If,
+    Joined,
+    Node,
+    Plain,
+    UnexpectedError,
+    commands_in,
+    label_of,
+    read,
+)
+
+Kind = Literal["change", "goto", "call", "exit", "harmless"]
+
+
+class Point(NamedTuple):
+    """One command as written. `label`: where a `goto` or `call` leads; None if a variable decides."""
+
+    line: int
+    text: str
+    kind: Kind
+    label: str | None = None
+
+
+class Inventory:
+    """The points of one text. `changes` and `jumps` are sets of points; `on_line` numbers the points of each line.
+
+    `stops`: the lines after which execution never continues with the next line. Lines count from 1.
+    `unparsed`: the lines that can be parsed only after their variables are expanded, if at all.
+    """
+
+    def __init__(self, lines: tuple[str, ...]) -> None:
+        self.lines = lines
+        self.points: list[Point] = []
+        self.on_line: dict[int, list[int]] = {}
+        self.stops: set[int] = set()
+        self.unparsed: set[int] = set()
+        self.labels = {line: label_of(text) for line, text in enumerate(lines, 1) if _LABEL.match(text)}
+        at = 0
+        while at < len(lines):
+            at = self._read(at)
+        self.changes = self._of_kind("change")
+        self.jumps = self._of_kind("goto", "call", "exit") if self.changes else 0
+        self._reachable: dict[int, int] = {}
+
+    def _read(self, at: int) -> int:
+        """Add the statement that begins at this index. One that only parses after expansion could be anything."""
+        try:
+            node, after = read(self.lines, at, _protected)
+        except (UnexpectedError, RecursionError):
+            self._add(Point(at + 1, self.lines[at].strip(), "change"))
+            self.unparsed.add(at + 1)
+            return at + 1
+        for command in commands_in(node):
+            self._add(point_of(command))
+        if _always_jumps(node):
+            self.stops.add(after)
+        return max(after, at + 1)
+
+    def _add(self, point: Point) -> None:
+        self.on_line.setdefault(point.line, []).append(len(self.points))
+        self.points.append(point)
+
+    def _of_kind(self, *kinds: Kind) -> int:
+        return _set_of(number for number, point in enumerate(self.points) if point.kind in kinds)
+
+    def between(self, after: int, last: int) -> int:
+        """The points on the lines after `after`, up to and including `last`."""
+        return _set_of(number for line in range(after + 1, last + 1) for number in self.on_line.get(line, ()))
+
+    def reachable(self, first: int) -> int:
+        """The points that execution could reach from this line, whatever the conditions are."""
+        if first not in self._reachable:
+            seen: set[int] = set()
+            todo = [first]
+            while todo:
+                line = todo.pop()
+                if line not in seen and line <= len(self.lines):
+                    seen.add(line)
+                    todo += [] if line in self.stops else [line + 1]
+                    todo += [target for number in self.on_line.get(line, ()) for target in self._targets(number)]
+            self._reachable[first] = _set_of(number for line in seen for number in self.on_line.get(line, ()))
+        return self._reachable[first]
+
+    def following(self, line: int) -> int:
+        """The points that execution could reach by going on after the statement that ends on this line."""
+        return 0 if line in self.stops else self.reachable(line + 1)
+
+    def behind(self, jumps: int) -> int:
+        """The points that execution could reach through these jumps."""
+        found = 0
+        for number in numbers_in(jumps & self.jumps):
+            for target in self._targets(number):
+                found |= self.reachable(target)
+        return found
+
+    def _targets(self, number: int) -> list[int]:
+        point = self.points[number]
+        if point.kind not in ("goto", "call") or point.label == "eof":
+            return []
+        return [line for line, label in self.labels.items() if point.label in (label, None)]
+
+    def label_above(self, line: int) -> str:
+        """The nearest label above a line; empty if there is none."""
+        return next((label for above, label in reversed(self.labels.items()) if above < line), "")
+
+
+@lru_cache(maxsize=256)
+def inventory_of(lines: tuple[str, ...]) -> Inventory:
+    """The inventory of a text, which all runs share."""
+    return Inventory(lines)
+
+
+def numbers_in(points: int) -> list[int]:
+    """The numbers of the points in a set."""
+    return [number for number in range(points.bit_length()) if points >> number & 1]
+
+
+def _set_of(numbers: Iterable[int]) -> int:
+    return sum(1 << number for number in numbers)
+
+
+# --- one command ----------------------------------------------------------------------------------------------
+
+_LABEL = re.compile(rf"[{BLANK}]*:(?!:)")
+_PERCENT = re.compile(r"%%(?P<loop>\S\s+in\b)?|%[~\d*]|%[^%]*%", re.IGNORECASE)
+_SYNTAX = '()&|<>^"'
+_HIDE = {ord(char): 0xE200 + ord(char) for char in _SYNTAX}
+_SHOW = {hidden: char for char, hidden in _HIDE.items()}
+_VARIABLE = re.compile(
+    r"%%(?:~[a-z]*)?\S|%(?:~[a-z]*)?[\d*]|%[^%]+%|%(?:~[a-z]*)?[^\s\"]|![^!]+!|[\ue000-\ue1ff]", re.I
+)
+_ANY = "\ue000"
+
+
+def _protected(line: str) -> str:
+    """A line that parses without being expanded: what stands within `%name%` is not syntax."""
+    return _PERCENT.sub(lambda found: found[0][1:] if found["loop"] else found[0].translate(_HIDE), line)
+
+
+def point_of(command: Plain | For) -> Point:
+    """Classify a command, or the command whose output a loop reads."""
+    if isinstance(command, Plain):
+        text = command.text.translate(_SHOW).strip(f"{BLANK}@")
+        return Point(command.line, text, *_classify(_VARIABLE.sub(_ANY, text)))
+    text = command.command.translate(_SHOW)
+    try:
+        inner = commands_in(read((text,), 0, _protected)[0])
+        changes = any(point_of(each).kind == "change" for each in inner)
+    except (UnexpectedError, RecursionError):
+        changes = True
+    return Point(command.line, text, "change" if changes else "harmless")
+
+
+def _classify(text: str) -> tuple[Kind, str | None]:
+    from failsim.shells.batch.builtins import INNER_NAME  # noqa: PLC0415 - it needs this
+
+    builtin = INNER_NAME.match(text)
+    if builtin is None:
+        return "harmless" if _is_harmless_program(text) else "change", None
+    name, rest = builtin[1].lower(), text[builtin.end() :].lstrip(BLANK)
+    label = None if _ANY in label_of(rest) else label_of(rest)
+    if name == "goto":
+        return "goto", label
+    if name == "call":
+        return ("call", label) if rest.startswith(":") else _classify(rest)
+    if name == "exit":
+        return "exit", None
+    return "change" if name in ("assoc", "ftype") and ("=" in rest or _ANY in rest) else "harmless", None
+
+
+def _is_harmless_program(text: str) -> bool:
+    try:
+        words = [word.text for word in split(text)]
+    except CommandError:
+        return False
+    if not words or DRIVE.fullmatch(text):
+        return True
+    name, arguments = command_name(words[0]), [None if _ANY in word else word for word in words[1:]]
+    return is_query(name, arguments) or is_harmless(name, arguments)
+
+
+def _always_jumps(node: Node | None) -> bool:
+    match node:
+        case Plain():
+            return point_of(node).kind in ("goto", "exit")
+        case Block(commands=inner) | Joined(by="&", commands=inner):
+            return any(map(_always_jumps, inner))
+        case If(then=then, otherwise=otherwise):
+            return _always_jumps(then) and _always_jumps(otherwise)
+    return False

@@ -1,0 +1,196 @@
+r"""What cmd.exe puts in place of `%x%`, `%1`, `%~dp0`, the letter of a loop and `!x!`.
+
+`%x%` is put in when a line is read, before anything in it is understood; a letter and `!x!` when its command runs.
+
+Sources:  learn.microsoft.com windows-commands set, call, for and setlocal; fact 186. Measured in
+          `tests/shells/batch.jsonl`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from pathlib import PureWindowsPath
+
+from failsim.shells.batch import unknowns
+from failsim.shells.windows_defaults import FOLDER
+
+LONGEST = 8191
+"""Characters that a line may have, and so a variable."""
+
+_ARGUMENT = re.compile(r"%(?:(?P<all>\*)|(?:~(?P<parts>[fdpnxsatz]*))?(?P<digit>\d))", re.IGNORECASE)
+_VARIABLE = re.compile(r"%(?P<name>[^%:]+)(?::(?P<change>[^%]*))?%")
+_DELAYED = re.compile(r"!(?P<name>[^!:]+)(?::(?P<change>[^!]*))?!")
+_PIECE = re.compile(r"~\s*(-?\d+)\s*(?:,\s*(-?\d+)\s*)?\Z")
+
+_TALK = re.compile(r"[\s@]*(?:echo|rem|title|::)", re.IGNORECASE)
+_OTHER = re.compile(r"%%|%[^%:\d*~\s][^%]*%")
+_TEST = re.compile(r"\bif\s+(?:/i\s+)?(?:not\s+)?\"?%~?[1-9]\"?\s*==\s*(?:\"[^\"%]*\"|[^\s\"%]+)", re.IGNORECASE)
+_KEPT = re.compile(r"[\s@]*set\s+\"?(\w+)=\"?%~?[1-9]\"?\s*\Z", re.IGNORECASE)
+_GIVEN = re.compile(r"%(?:\*|(?:~[a-z]*)?[1-9])", re.IGNORECASE)
+
+Look = Callable[[str], "str | None"]
+
+
+class LengthError(ValueError):
+    """A line that cmd.exe refuses for its length."""
+
+
+def percent(line: str, look: Look, arguments: tuple[str, ...], *, batch: bool, given: str | None = None) -> str:
+    """A line with its variables and arguments put in; `arguments` begin with the script's name.
+
+    `batch` False: it was typed, where `%%` stays and what nobody has set does too.
+    `given`: the arguments as they were written, for `%*`, which `shift` does not change.
+    """
+    built: list[str] = []
+    at = 0
+    while at < len(line):
+        mark = line.find("%", at)
+        if mark < 0:
+            break
+        built.append(line[at:mark])
+        argument = _ARGUMENT.match(line, mark) if batch else None
+        variable = _VARIABLE.match(line, mark)
+        value = None if variable is None else look(variable["name"])
+        if batch and line.startswith("%%", mark):
+            built.append("%")
+            at = mark + 2
+        elif argument is not None:
+            built.append(given if argument["all"] and given is not None else _argument(argument, arguments))
+            at = argument.end()
+        elif variable is None or value is None:
+            # In a batch file one that is not set is nothing; with a change behind it, the change is left.
+            undefined = variable is not None
+            at = mark + 1
+            if not batch:
+                built.append("%")
+            elif undefined and variable is not None:
+                at = variable.end() if variable["change"] is None else variable.start("change")
+        else:
+            built.append(value if variable["change"] is None else changed(value, variable["change"]))
+            at = variable.end()
+    return _within(f"{''.join(built)}{line[at:]}")
+
+
+def needs_arguments(line: str) -> bool:
+    """Whether a line does something with `%1` or `%*`, and does not only print it, or ask what it is."""
+    return _TALK.match(line) is None and _GIVEN.search(_TEST.sub("", _OTHER.sub("", line))) is not None
+
+
+def has_default(line: str, lines: tuple[str, ...]) -> bool:
+    """Whether a line keeps an argument in a variable that another line fills where there is none."""
+    kept = _KEPT.match(line)
+    if kept is None:
+        return False
+    name = re.escape(kept[1])
+    empty = re.compile(rf"\bif\s+(?:not\s+defined\s+{name}\b|(?:/i\s+)?\S*%{name}%\S*\s*==\s*\S*)", re.IGNORECASE)
+    return any(empty.search(other) for other in lines)
+
+
+def tests_arguments(line: str) -> bool:
+    """Whether a line asks what `%1` is, and knows what to do without one: `if "%~1"=="undo" goto undo`."""
+    return _TEST.search(line) is not None
+
+
+def _within(text: str) -> str:
+    if len(text) > LONGEST:
+        raise LengthError
+    return text
+
+
+def _argument(found: re.Match[str], arguments: tuple[str, ...]) -> str:
+    if found["all"]:
+        return " ".join(arguments[1:])
+    digit = int(found["digit"])
+    text = arguments[digit] if digit < len(arguments) else ""
+    return text if found["parts"] is None else parts_of(text, found["parts"])
+
+
+def parts_of(text: str, wanted: str) -> str:
+    """`%~dpnx1`: the parts of a path; without a letter, the text without its quotes."""
+    text = text.strip('"')
+    wanted = wanted.lower()
+    if not wanted or not text:
+        return text
+    path = PureWindowsPath(FOLDER) / unknowns.plain(text)
+    if "f" in wanted or not set(wanted) & set("dpnx"):
+        return str(path)
+    found = {
+        "d": path.drive,
+        "p": str(path.parent)[len(path.drive) :].rstrip("\\") + "\\",
+        "n": path.stem,
+        "x": path.suffix,
+    }
+    return "".join(part for letter, part in found.items() if letter in wanted)
+
+
+def changed(value: str, change: str) -> str:
+    """`%x:~2,3%`, a piece of it, or `%x:old=new%`, with something else in place of a text, whatever its case."""
+    mark = unknowns.UNKNOWN.search(value)
+    if mark is not None:
+        return mark[0]
+    piece = _PIECE.match(change)
+    if piece is not None:
+        start = int(piece[1])
+        start = max(0, len(value) + start) if start < 0 else start
+        length = None if piece[2] is None else int(piece[2])
+        end = None if length is None else start + length if length >= 0 else length
+        return value[start:end]
+    old, equals, new = change.partition("=")
+    if not equals or not old.strip("*"):
+        return value
+    places = [found.span() for found in re.finditer(re.escape(old.lstrip("*")), unknowns.plain(value), re.IGNORECASE)]
+    if old.startswith("*"):
+        return new + value[places[0][1] :] if places else value
+    built, at = "", 0
+    for begin, end in places:
+        built, at = built + value[at:begin] + new, end
+    return built + value[at:]
+
+
+def letters(text: str, values: Mapping[str, str]) -> str:
+    """The letters of the loops around a command (`%a`, `%~nxa`) with what they stand for."""
+    if not values or "%" not in text:
+        return text
+    built, at = "", 0
+    while (mark := text.find("%", at)) >= 0:
+        built += text[at:mark]
+        at = mark + 1
+        if text[at : at + 1] in values:
+            built += values[text[at]]
+            at += 1
+            continue
+        end = at + 1
+        while text[at : at + 1] == "~" and text[end : end + 1].lower() in tuple("fdpnxsatz"):
+            end += 1
+        while text[at : at + 1] == "~" and end > at + 1 and text[end : end + 1] not in values:
+            end -= 1  # the last letter may be the loop's own
+        if text[at : at + 1] == "~" and text[end : end + 1] in values:
+            built += parts_of(values[text[end]], text[at + 1 : end])
+            at = end + 1
+        else:
+            built += "%"
+    return _within(built + text[at:])
+
+
+def delayed(text: str, look: Look) -> str:
+    """`!x!`, where `setlocal enabledelayedexpansion` allows it; a caret there keeps a mark as it is."""
+    if "!" not in text:
+        return text
+    built, at = "", 0
+    while at < len(text):
+        char = text[at]
+        found = _DELAYED.match(text, at) if char == "!" else None
+        if char == "^":
+            built += text[at + 1 : at + 2]
+            at += 2
+        elif char != "!":
+            built += char
+            at += 1
+        elif found is None:
+            at += 1
+        else:
+            value = look(found["name"]) or ""
+            built += value if found["change"] is None else changed(value, found["change"])
+            at = found.end()
+    return _within(built)

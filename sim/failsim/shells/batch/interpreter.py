@@ -1,0 +1,380 @@
+"""The machine that runs a batch file, one thing after the other, until the world is asked for something.
+
+Assumed:  whoever runs the file answers its questions with yes.
+"""
+
+from __future__ import annotations
+
+import re
+
+from msgspec.structs import replace
+
+from failsim.commands.requests import CANCELLED, UNANSWERED, CompareKeys, QueryKey
+from failsim.commands.side_effects import is_declared
+from failsim.history.account import DECLARED, Entry, Location, Status
+from failsim.registry.placeholders import PLACEHOLDER
+from failsim.shells.accounting import UNACCOUNTED
+from failsim.shells.batch import builtins, expansion, loops, programs, skipped, unknowns
+from failsim.shells.batch.account import NO_EVIDENCE
+from failsim.shells.batch.state import (
+    CONSOLE,
+    NUL,
+    Apart,
+    Count,
+    Each,
+    Inner,
+    Letters,
+    Lines,
+    Next,
+    Piped,
+    Restore,
+    Run,
+    Shell,
+    Task,
+    Text,
+    Told,
+    Unsure,
+    joined_letters,
+    words_of,
+)
+from failsim.shells.protocol import NOT_THERE, Answer, Ask, End, Enter, Look, Note, PassOver, Say, nested
+from failsim.shells.reasons import SUPPLY_FILE, Reason, prefixed
+from failsim.syntax import batch
+from failsim.syntax.batch import Block, For, If, Joined, Node, Plain
+
+MOST_STEPS = 100_000
+"""So many steps may a script take without asking for anything."""
+
+MOST_ASKS = 5_000
+"""So often may it ask: a loop that looks once a second gets through an hour."""
+
+
+_NO_FILE = re.compile(r"[*?]|\d:\d\d:|\d/\d\d?/\d|\A/dev/null")
+"""A wildcard, %time% or %date% in the name of a file."""
+
+_NO_ARGUMENTS = Reason("the script uses its arguments, but none were given", "pass the script's arguments after '--'")
+
+
+class Batch(Shell):
+    """A batch file in progress, or what is typed at cmd.exe."""
+
+    __slots__ = ()
+
+    def program(self, text: str, line: int) -> None:
+        """Start one program for another shell, which has already read its command line."""
+        self.current = Plain(text, line)
+        first = programs.run_program(self, text, line)
+        asks: tuple[Ask, ...] = () if first is None else (first,)
+        if self.current is not None and programs.alters(self, text):
+            asks = (*asks, Note(Entry(Status.UNRESOLVED, Location(line), text, NO_EVIDENCE)))
+        self.current, self.waiting = None, (*asks, *self.waiting)
+
+    def resume(self, answer: Answer | None) -> Ask:
+        """Run until the script asks for something. Before its end come the entries of its account."""
+        if not self.closing:
+            asked = self._declared(self._next(answer))
+            if isinstance(asked, PassOver) and asked.location is not None:
+                self.account.report(asked.location)
+            if not isinstance(asked, End):
+                return asked
+            notes = (self._declared(Note(entry)) for entry in self.account.entries())
+            self.closing = (*notes, replace(asked, accounted=True))
+        first, self.closing = self.closing[0], self.closing[1:]
+        return first
+
+    def _declared(self, asked: Ask) -> Ask:
+        """An unresolved command becomes an assumption if the user has declared it harmless."""
+        if isinstance(asked, PassOver):
+            text, location = asked.text, asked.location or Location(asked.line)
+        elif isinstance(asked, Note) and asked.entry.status is Status.UNRESOLVED:
+            text, location = asked.entry.text, asked.entry.location
+        else:
+            return asked
+        name = next((word for word in words_of(text) if word.lower() != "call"), "")
+        if is_declared(name, self.surroundings.inputs.harmless):
+            return Note(Entry(Status.ASSUMED, location, text, DECLARED))
+        return asked
+
+    def _next(self, answer: Answer | None) -> Ask:
+        """The next ask. What does nothing without arguments is not known at its end."""
+        asked = self._resume(answer)
+        if isinstance(asked, Enter):
+            self.untold = None
+            job = next((task.job for task in self.stack if isinstance(task, Apart) and task.job), 0)
+            asked = replace(asked, job=job or asked.job)
+        elif isinstance(asked, End) and self.untold is not None:
+            told, self.untold, self.waiting = self.untold, None, (asked,)
+            return told
+        return asked
+
+    def _resume(self, answer: Answer | None) -> Ask:
+        self.answer, self.jumps = answer or Answer(), {}
+        self.go_to(*self.folders)
+        self.asks += 1
+        if self.asks > MOST_ASKS:
+            self.asks = 0  # what is left to be said is asked as well
+            return self.cut_off(1, f"the script did not finish within {MOST_ASKS:,} steps (commands and waits)")
+        try:
+            for _ in range(MOST_STEPS):
+                if self.waiting:
+                    first, *rest = self.waiting
+                    self.waiting = tuple(rest)
+                    return first
+                if self.inner is not None:
+                    asked = self._inner(self.inner)
+                elif not self.stack:
+                    return End(self.status)
+                else:
+                    asked = self._go_on(self.stack.pop())
+                if asked is not None:
+                    return asked
+        except batch.UnexpectedError as problem:
+            text, line = self.text, self.line
+            asked = self.end(255, f"the script stops at a syntax error on line {line}: {problem}")
+            if not isinstance(asked, End) or text is None:
+                return asked
+            self.waiting = (asked,)
+            return PassOver(line, text.lines[text.at - 1].strip(), asked.why, text.location(line))
+        except expansion.LengthError:
+            return self.end(255, f"line {self.line} exceeds cmd's limit of {expansion.LONGEST:,} characters")
+        except (RecursionError, MemoryError, OverflowError):
+            return self.cut_off(255, f"line {self.line} exceeds failsim's limit on data size or nesting")
+        return self.cut_off(1, f"the script appears to loop forever at line {self.line}")
+
+    # --- the stack
+
+    def _go_on(self, task: Task) -> Ask | None:
+        match task:
+            case Text():
+                self._read(task)
+            case Run(node=node, letters=letters):
+                return self._run(node, letters)
+            case Next(by=by, commands=commands, letters=letters) if by != "&" and isinstance(self.status, Unsure):
+                runs = skipped.alone(self, self.status.mark) == ("0" if by == "&&" else "1")
+                if runs and skipped.only_makes(self, self.status.mark, Block(commands)):
+                    self._in_turn(by, commands, letters)
+                else:
+                    skipped.leave_out(self, self.status.mark, *commands)
+            case Next(by=by, commands=commands, letters=letters):
+                if by != "&":
+                    self.consult_status()
+                if by == "&" or (by == "&&") == (self.status == 0):
+                    self._in_turn(by, commands, letters)
+                else:
+                    self.skip(f"the command before '{by}' {'fails' if self.status else 'succeeds'}", *commands)
+            case Restore() | Apart():
+                self.put_back(task)
+            case Piped(commands=commands, letters=letters, before=before):
+                self._pipe_on(commands, letters, before)
+            case Each(loop=loop, rounds=rounds, letters=letters) if rounds:
+                self.stack += [Each(loop, rounds[1:], letters), Run(loop.body, joined_letters(letters, rounds[0]))]
+            case Count():
+                self._count(task)
+            case Lines(loop=loop, letters=letters, before=before, status=status):
+                text, self.status = self.take_text(), status
+                self.put_back(before)
+                loops.over_text(self, loop, text, letters)
+            case Told():
+                return self._told(task, self.answer or Answer())
+        return None
+
+    def _told(self, task: Told, answer: Answer) -> Ask | None:
+        """A command has returned."""
+        answer = replace(answer, output=task.says) if task.says and not answer.error else answer
+        if answer.output == CANCELLED and not (self.read or "").strip().lower().startswith("n"):
+            return self.pass_over(task.line, task.text, UNANSWERED, answer.status)
+        self.status = answer.status if task.always is None else task.always
+        output, where = answer.output, self.errors if answer.error else self.out
+        if output.endswith(": 4  RUNNING"):  # `sc query | find "STOP"` finds this
+            output += f"\n{'':32}(STOPPABLE, NOT_PAUSABLE, ACCEPTS_SHUTDOWN)"
+        if task.asked is not None and answer.error in (None, NOT_THERE):
+            output, where = self._found(task.asked, answer)
+        if where != CONSOLE and output:
+            self.write(output, where)
+        return None
+
+    def _found(self, asked: QueryKey | CompareKeys, answer: Answer) -> tuple[str, str]:
+        """What `reg` says of keys, and where: on a server there may be more than a scenario lists."""
+        found = answer.error is None and (isinstance(asked, CompareKeys) or not answer.status)
+        finds, more = self.surroundings.finds(asked, found=found, node=self.node, output=answer.output)
+        about = str(asked.target.key).lower() if isinstance(asked, QueryKey) and asked.name is None else ""
+        mark = self.unknown(more, "1", about) if more else ""
+        answer = replace(answer, output=PLACEHOLDER.sub(lambda _: mark, answer.output)) if mark else answer
+        if finds is None:
+            self.unsure(mark)
+        elif finds and not found:
+            self.status = 0
+        if finds is False or isinstance(asked, CompareKeys):
+            return answer.output, self.errors if answer.error else self.out
+        return f"\n{'' if answer.error else answer.output}\n{mark}", self.out
+
+    def _read(self, text: Text) -> None:
+        """Read the next command of a script; at its end, what it set locally ends too."""
+        if text.at >= len(text.lines):
+            self.leave(text)
+            return
+        self.stack.append(replace(text, at=text.at + 1))
+        self.guess = self.guess if self.guess_kept else ""
+
+        def expand(line: str) -> str:
+            return expansion.percent(line, self.look, text.arguments, batch=text.batch, given=text.given)
+
+        node, after = batch.read(text.lines, text.at, expand, text.line)
+        self.stack[-1] = replace(text, at=after)
+        self.account.read(text.source, text.at, after, node)
+        if text.batch and not (text.prefix or text.routine or text.given) and len(text.arguments) == 1:
+            self._miss_arguments(text, after)
+        if node is not batch.NOTHING:
+            self.stack.append(Run(node))
+
+    def _miss_arguments(self, text: Text, after: int) -> None:
+        """Say, once, that a line needs what the script was not given."""
+        for at in range(text.at, min(after, len(text.lines))):
+            line = text.line or at + 1
+            told = PassOver(line, text.lines[at].strip(), _NO_ARGUMENTS, text.location(line))
+            asks = expansion.tests_arguments(text.lines[at]) or expansion.has_default(text.lines[at], text.lines)
+            if expansion.needs_arguments(text.lines[at]) and not expansion.has_default(text.lines[at], text.lines):
+                self.waiting = (*self.waiting, told)
+                self.stack[-1] = replace(text, at=after, arguments=(*text.arguments, ""))
+                self.untold = None
+                return
+            if asks:
+                self.untold = self.untold or told
+
+    def _count(self, task: Count) -> None:
+        if (task.number > task.last) if task.step >= 0 else (task.number < task.last):
+            return
+        self.stack.append(replace(task, number=task.number + task.step))
+        self.stack.append(Run(task.loop.body, joined_letters(task.letters, ((task.loop.letter, str(task.number)),))))
+
+    def _inner(self, machine: Inner) -> Ask | None:
+        """Let the script of another shell go on; all that it does is done by one line of this one."""
+        machine.disks = self.disks
+        asked = nested(self._in_file(machine.resume(self.answer), machine), self.location(self.inner_line))
+        self.disks = machine.disks
+        label = self.label(self.inner_line)
+        match asked:
+            case End(status=status, why=why, accounted=accounted):
+                if not accounted:
+                    entry = Entry(Status.UNRESOLVED, self.location(self.inner_line), "powershell", UNACCOUNTED)
+                    self.waiting = (*self.waiting, Note(entry))
+                self.inner, self.answer, self.status = None, Answer(), status
+                if unsure := machine.unsure():
+                    self.unsure(self.unknown(unsure))
+                hidden = machine.hidden()
+                said = [machine.written(), self.unknown(hidden) if hidden else ""]
+                if self.out != CONSOLE and any(said):
+                    self.write("\n".join(filter(None, said)), self.out)
+                return Say("powershell", why, label) if why else None
+            case Say(output=output, status=status) if self.out != CONSOLE:
+                if not status:
+                    self.write(output, self.out)
+                self.answer = Answer()
+                return None
+            case Say():
+                return replace(asked, label=label)
+            case Enter():
+                return replace(asked, label=label, node=asked.node or self.node)
+            case Look():
+                return replace(asked, node=asked.node or self.node)
+            case PassOver():
+                return replace(asked, line=self.inner_line)
+        return asked
+
+    def _in_file(self, asked: Ask, machine: Inner) -> Ask:
+        """What the other shell asks for, with the name of the file that it runs."""
+
+        def named(location: Location) -> Location:
+            return replace(location, file=location.file or self.inner_file)
+
+        match asked:
+            case Note(entry=entry):
+                return Note(replace(entry, location=named(entry.location)))
+            case Enter():
+                return replace(asked, location=named(asked.location or Location(machine.reached)))
+            case PassOver():
+                return replace(asked, location=named(asked.location or Location(asked.line)))
+        return asked
+
+    # --- commands
+
+    def _run(self, node: Node, letters: Letters) -> Ask | None:
+        match node:
+            case Plain():
+                self.reached = node.line
+                if self._redirect(node, letters):
+                    self.current = node
+                    asked = builtins.run(self, self.expand(node.text, letters), node)
+                    self.current = None
+                    return asked
+                self.status = 1
+            case Block(commands=inner):
+                if self._redirect(node, letters):
+                    self._in_turn("&", inner, letters)
+            case Joined(by="|", commands=inner):
+                self._pipe_on(inner, letters, None)
+            case Joined(by=by, commands=inner):
+                self._in_turn(by, inner, letters)
+            case If():
+                return builtins.decide(self, node, letters)
+            case For():
+                return loops.begin(self, node, letters)
+        return None
+
+    def _in_turn(self, by: str, inner: tuple[Node, ...], letters: Letters) -> None:
+        if len(inner) > 1:
+            self.stack.append(Next(by, inner[1:], letters))
+        if inner:
+            self.stack.append(Run(inner[0], letters))
+
+    def _redirect(self, node: Plain | Block, letters: Letters) -> bool:
+        """Send output where it is to go until the command has ended; whether its files can be opened."""
+        if not node.redirects:
+            return True
+        self.stack.append(Restore(self.out, self.errors, self.read))
+        for each in node.redirects:
+            marked = self.expand(each.target, letters)
+            target = unknowns.plain(marked)
+            if each.same is not None:
+                where = self.out if each.same == 1 else self.errors
+            elif target.lower() == NUL:
+                where = NUL
+            else:
+                where = f"file {target}"
+                if each.handle and (why := self._unopened(marked)):
+                    reason = prefixed(f"depends on the output file '{target}', which cmd cannot open because", why)
+                    skipped.leave_out(self, self.unknown(reason), node)
+                    return False
+            if each.handle == 0:
+                self.read = "" if where == NUL else self.content(target)
+                if self.read is None:
+                    self.miss(Reason(f"input file {target} not found", SUPPLY_FILE), node)
+                    return False
+            elif each.handle == 2:
+                self.errors = where
+            elif each.handle == 1:
+                self.out = where
+            if each.handle and where.startswith("file ") and not each.adds:
+                self.keep(target, "")
+        return True
+
+    def _unopened(self, name: str) -> str:
+        """Why output cannot go into a file, so that its command does not run; empty: it can."""
+        if f"file {unknowns.plain(name)}".lower() in (self.out.lower(), self.errors.lower()):
+            return Reason("it is already open", "use 2>&1 to send output and errors to one file")
+        invalid = not name.strip('"') or _NO_FILE.search(unknowns.plain(name))
+        return Reason("the file name is invalid", "correct the file name") if invalid else ""
+
+    def _pipe_on(self, inner: tuple[Node, ...], letters: Letters, before: Restore | None) -> None:
+        """Run the first of what a pipe joins, with what the one before it has said."""
+        here = Restore(self.out, self.errors, self.read) if before is None else before
+        if before is not None:
+            self.read = self.take_text()
+        self.out = here.out
+        if len(inner) > 1:
+            self.stack += [Piped(inner[1:], letters, here)]
+            self.texts += ("",)
+            self.out = f"text {len(self.texts) - 1}"
+        else:
+            self.stack.append(here)
+        self.stack += [self.apart(), Run(inner[0], letters)]

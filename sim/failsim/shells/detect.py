@@ -1,0 +1,170 @@
+"""Detects the kind of a procedure, by its file name or else by its lines."""
+
+from __future__ import annotations
+
+import re
+from enum import StrEnum
+from pathlib import PureWindowsPath
+from typing import NamedTuple
+
+from failsim.commands.hints import PROMPT
+from failsim.commands.transcript import (
+    REMARK,
+    Typed,
+    as_in_a_file,
+    begins_a_command,
+    behind_prompts,
+    in_sessions,
+    lines,
+)
+from failsim.registry import EMPTY
+from failsim.shells.environment import Surroundings, SyntaxProblem
+from failsim.shells.launch import ENDINGS
+
+# The readers of prose and of PowerShell are slow to import, and a batch file needs neither.
+# ruff: noqa: PLC0415
+
+
+class Form(StrEnum):
+    """The kinds of procedure. All but COMMANDS are also the name of the shell that runs them."""
+
+    COMMANDS = "commands"
+    POWERSHELL = "powershell"
+    CMD = "cmd"
+    TICKET = "prose"
+
+
+class Detected(NamedTuple):
+    """A procedure's form, and its text without pasted prompts and output. `is_file`: it runs as a script file."""
+
+    form: Form
+    text: str
+    is_file: bool = False
+
+
+_ENDINGS = {**ENDINGS, ".psm1": Form.POWERSHELL}
+
+_NO_CODE = {
+    Form.POWERSHELL: re.compile(
+        r"""<\#.*?\#> | \#[^\n]* | @(["'])[ \t]*\r?\n.*?^\1@ | "(?:`.|[^"`])*+" | '[^']*+' | `.""",
+        re.DOTALL | re.MULTILINE | re.VERBOSE,
+    ),
+    Form.CMD: re.compile(r"^@?(?:goto|exit)\b.*?(?=^\s*:|\Z)", re.DOTALL | re.MULTILINE | re.IGNORECASE),
+}
+"""The parts of a script that may show an example: comments, strings, and the lines that a batch file jumps over."""
+
+_REDIRECTED = re.compile(r"[A-Za-z]:.*(?:\s\d?>|\s[-/]\w|\.(?:exe|com|cmd|bat|ps1)\b)", re.IGNORECASE)
+"""A program that is called by its path, with its output sent to a file. It looks like a prompt."""
+
+_POWERSHELL = re.compile(
+    r"[$(\[{&]|(?:if|while|for|switch)\s*\(|(?:[a-z]+-[a-z]+|icm|sleep|iex|foreach|%|\?)(?=\s|\Z)", re.IGNORECASE
+)
+_IN_POWERSHELL = re.compile(
+    r"""(?:"[^"]*"|'[^']*'|[^"'])*?(?:;|\s\#|\|\s*(?:[a-z]+-[a-z]|%|\?|ft\b|fl\b))""", re.IGNORECASE
+)
+_PRINTS = re.compile(r"(?:echo|rem|title|set)(?![\w-])", re.IGNORECASE)
+_CARET_QUOTE = re.compile(r"\w+ [^\"';]*\s\^\"")
+
+_DECIDES = {
+    "powershell": re.compile(
+        r"^\s*(?:\};?\s*)?(?:Invoke-Command\s+\S+\s*\{\s*)?(?:\$(?!\w+Preference\b)[\w:]+\s*[-+]?=|(?:\[[\w.]+(?:\[\]|\([^\n]*?\))?\]\s*)+\$[\w:]+\s*=|(?:if|foreach|while|switch|param)\s*\(|function\s+\S+\s*[{(]|(?:try|do)\s*\{|(?:cd|chdir|sl|Set-Location|pushd|Push-Location)\s+['\"]?HKLM:)|^(?!\s*(?:Invoke-Command|icm)\b).*\{\s*$",
+        re.IGNORECASE | re.MULTILINE,
+    ),
+    "cmd": re.compile(
+        r"^\s*@?(?:set\s+(?:/\w\s+)?\"?\w+=|if\s+(?:not\s+)?(?:errorlevel|exist|defined|\S+==|\S+\s+(?:==|equ|neq|lss|leq|gtr|geq)\s)|for\s+(?:/\w\s+)?%|goto\s+\w|call\s+:)",
+        re.IGNORECASE | re.MULTILINE,
+    ),
+}
+"""Lines that only a shell can follow: what they set, decide or repeat."""
+
+
+def detect(text: str, file: str, surroundings: Surroundings, *, line_by_line: bool = True) -> Detected:
+    """Classify a text. `line_by_line` False: reading it as plain commands has failed, so a shell is preferred."""
+    named = _ENDINGS.get(PureWindowsPath(file).suffix.lower())
+    if named is not None and not _is_pasted_session(text, Form(named)):
+        return Detected(Form(named), text, is_file=True)
+    if not line_by_line:
+        return Detected(Form(shell_of(text, surroundings) or Form.COMMANDS), text)
+    from failsim.tickets.layout import page_of
+
+    prose = page_of(text).is_prose  # line by line, its sentences would be mistaken for output
+    bare = behind_prompts(text) if is_transcript(text) and not prose else text
+    shell = shell_of(bare, surroundings) if prose or decides(bare) else None
+    return Detected(Form.COMMANDS, text) if shell is None else Detected(Form(shell), bare)
+
+
+def as_script(detected: Detected) -> str:
+    """The script that does what the lines do when they are typed at a prompt."""
+    form, text, _ = detected
+    return as_in_a_file(text) if form is Form.CMD else in_sessions(text) if form is Form.POWERSHELL else text
+
+
+def is_script(file: str) -> bool:
+    """Whether a file is a script, by its name: a shell runs it without a pause."""
+    return PureWindowsPath(file).suffix.lower() in _ENDINGS
+
+
+def is_transcript(text: str) -> bool:
+    """Whether a text shows what was typed, behind prompts."""
+    return any(PROMPT.match(line.value) for line in lines(text))
+
+
+def _is_pasted_session(text: str, form: Form) -> bool:
+    """Whether a file that is named like a script has a prompt where a statement would begin."""
+    if not is_transcript(text):
+        return False
+    prompts = (PROMPT.match(line.value) for line in lines(_NO_CODE[form].sub(" _ ", text)))
+    return any(prompt is not None and not _REDIRECTED.match(prompt[0]) for prompt in prompts)
+
+
+def shell_for(line: str) -> str:
+    """The shell that a line is for, by its name: cmd.exe, unless it has what only PowerShell knows."""
+    line = line.lstrip()
+    if _PRINTS.match(line) or _CARET_QUOTE.match(line):
+        return "cmd"
+    return "powershell" if _POWERSHELL.match(line) or _IN_POWERSHELL.match(line) else "cmd"
+
+
+def decides(text: str) -> bool:
+    """Whether a text has lines that matter to later ones."""
+    return any(each.search(text) for each in _DECIDES.values())
+
+
+def shell_of(text: str, surroundings: Surroundings) -> str | None:
+    """The shell by its name; None: the text is nothing but commands, one below the other."""
+    from failsim.shells.powershell.self_contained import knows
+    from failsim.shells.ticket import prose
+    from failsim.tickets.layout import RESTARTS
+
+    needed = next((shell for shell, each in _DECIDES.items() if each.search(text)), None)
+    if needed == "powershell" and knows(text):
+        return needed
+    typed = list(lines(text))
+    if all(map(_is_typed, typed)) and (needed or not any(RESTARTS.match(line.value) for line in typed)):
+        return needed or ("prose" if _is_told(text, surroundings) else None)
+    try:
+        return "prose" if prose(text, surroundings) is not None else needed
+    except SyntaxProblem:
+        return "prose"
+
+
+def _is_told(text: str, surroundings: Surroundings) -> bool:
+    """Whether a text says on which nodes its commands are typed, or how the cluster was."""
+    from failsim.tickets.ambiguity import doubted
+    from failsim.tickets.items import Instruction, Said
+    from failsim.tickets.layout import page_of
+    from failsim.tickets.reader import read
+
+    reading = read(text, surroundings.names, surroundings.registry or EMPTY)
+    found = [] if reading is None else doubted(reading, page_of(text), surroundings.names, surroundings.node)
+    return any(each.nodes if isinstance(each, Instruction) else not isinstance(each, Said) for each in found)
+
+
+def _is_typed(line: Typed) -> bool:
+    """Whether a line is a command, or what stands between commands."""
+    line = line.cut(1) if line.value.startswith("@") else line
+    if re.match(r"\w+[,:]\s", line.value):
+        return False  # `Timeout: 30 -> 60`
+    decides = any(each.match(line.value) for each in _DECIDES.values())
+    between = REMARK.match(line.value) is not None or line.value.startswith(":")
+    return decides or between or begins_a_command(line)

@@ -1,0 +1,80 @@
+r"""Files on their way: `copy`, `xcopy`, `robocopy`, `move`, `ren`, `del`, and what the cmdlets for items do to them.
+
+`net use Z: \\NODE2\c$` makes a drive of a share.
+
+Sources:  learn.microsoft.com windows-commands, the page of each; robocopy's exit status is 1 where it has copied.
+Assumed:  a name without an ending is a folder, where what goes there has one.
+"""
+
+from __future__ import annotations
+
+import ntpath
+import re
+from collections.abc import Sequence
+
+from failsim.shells.environment import Surroundings
+from failsim.shells.filesystem import Content, Disks, Written
+from failsim.shells.reasons import not_supplied
+
+TOOLS = ("copy", "move", "ren", "rename", "del", "erase", "xcopy", "robocopy")
+
+
+def carried(tool: str, words: Sequence[str], around: Surroundings, disks: Disks, node: str) -> tuple[Disks, int]:
+    """The files after such a command, which is typed on this node, and its exit status."""
+    if tool == "net":
+        drive, share = (*words[1:], "", "")[:2]
+        connects = re.fullmatch(r"[A-Za-z]:", drive) is not None and words[0].lower() == "use"
+        return disks.connected(drive, share if share.startswith("\\\\") else "", node) if connects else disks, 0
+    switches = {word.lower() for word in words if word.startswith("/")}
+    names = [word.strip('"') for word in words if not word.startswith("/")]
+    if tool in ("del", "erase"):
+        for name in names:
+            disks = removed(name, disks, node)
+        return disks, 0
+    if not names:
+        return disks, 1
+    source, target = names[0], names[1] if len(names) > 1 else "."
+    if tool in ("ren", "rename"):
+        target = ntpath.join(ntpath.dirname(source), target)
+    if tool == "robocopy":
+        found: Disks | None = None
+        for name in names[2:] or ["*"]:
+            found = copied(f"{source}\\{name}", target, around, found or disks, node, folder=True) or found
+        return found or disks, int(found is not None)
+    found = copied(source, target, around, disks, node, folder=bool(switches & {"/i", "/s", "/e"}))
+    if found is not None and tool in ("move", "ren", "rename"):
+        found = removed(source, found, node)
+    return found or disks, int(found is None)
+
+
+def copied(
+    source: str, target: str, around: Surroundings, disks: Disks, node: str, there: str = "", *, folder: bool = False
+) -> Disks | None:
+    """The files with a copy of one, or of several; None: it is not there. `there`: the node that names the target."""
+    held = Written("") if source.lower() == "nul" else around.held(source, disks, node)
+    name = ntpath.basename(source.rstrip("\\/"))
+    files: dict[str, Content] = {name: held}
+    if held is None:
+        files = disks.below(source, node)
+        folder = folder or bool(files)
+        if not files and around.has(source, disks, node) is False:
+            return None
+        if not files and set("*?").isdisjoint(name):
+            files = {name: Written("", not_supplied(source))}
+    into = folder or target.endswith(("\\", "/", ":", ".")) or bool(ntpath.splitext(name)[1] and not _ending(target))
+    for inner, content in files.items():
+        disks = disks.having(f"{target}\\{inner}" if into else target, there or node, content)
+    return disks
+
+
+def removed(name: str, disks: Disks, node: str) -> Disks:
+    """The files without one, or without those that a path with wildcards stands for."""
+    folder = ntpath.dirname(name) if set("*?") & set(name) else name
+    for inner in disks.below(name, node):
+        disks = disks.having(ntpath.join(folder, inner), node, None)
+    place = disks.known(name, node) or disks.place(name, node)
+    return disks.having(place[1], place[0], None)
+
+
+def _ending(target: str) -> str:
+    return ntpath.splitext(ntpath.basename(target))[1]

@@ -1,0 +1,128 @@
+"""Validation of what the user supplies to a procedure: arguments, a call, environment variables, harmless commands."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from pathlib import PureWindowsPath
+from typing import Any
+
+from failsim.commands.cmdlet_specs import ALIASES
+from failsim.commands.side_effects import command_name
+from failsim.history.account import DECLARED, Entry, Location, Status
+from failsim.scenario.unsupported import CHANGING
+from failsim.shells.environment import Surroundings, SyntaxProblem
+from failsim.shells.inputs import Inputs
+from failsim.shells.launch import start
+from failsim.syntax.yaml_document import quoted
+
+KEYS = ("arguments", "call", "env", "harmless")
+"""The names of the inputs, as parameters of `failsim.runbook` and as keys of a `script:` step."""
+
+_NOT_A_NAME = re.compile(r"\s[-/]|[*?|<>,;]")
+_KINDS = {"cmd": "a batch file", "prose": "a ticket"}
+
+
+class InputError(ValueError):
+    """An input that cannot be used. `name` is the parameter of `failsim.runbook` that has it."""
+
+    def __init__(self, name: str, problem: str) -> None:
+        self.name = name
+        self.problem = problem
+        super().__init__(name, problem)
+
+    def __str__(self) -> str:
+        return f"{self.name} {self.problem}"
+
+
+def is_modelled_change(command: str) -> bool:
+    """Whether failsim simulates the changes that this command makes. Such a command cannot be declared harmless."""
+    name = command_name(command)
+    return name in CHANGING or ALIASES.get(name, name).lower() in CHANGING
+
+
+def supplied(
+    arguments: Iterable[object] = (),
+    call: str | None = None,
+    env: Mapping[str, object] | None = None,
+    harmless: Iterable[str] = (),
+) -> Inputs:
+    """The inputs, as far as they can be validated without the procedure. Raises InputError."""
+    if isinstance(arguments, str):
+        raise InputError("arguments", f"{quoted(arguments)}: must be a list of strings, such as ['-Port', '8080']")
+    if call is not None and not call.strip():
+        raise InputError("call", "is empty; specify a command, such as 'Set-Port -Port 8080'")
+    names = (harmless,) if isinstance(harmless, str) else tuple(dict.fromkeys(harmless))
+    inputs = Inputs(
+        tuple(map(str, arguments)),
+        (call or "").strip(),
+        {_variable(name): str(value) for name, value in (env or {}).items()},
+        tuple(map(_declared, names)),
+    )
+    for key, value in as_keys(inputs).items():
+        texts = [value] if isinstance(value, str) else [*value, *(value.values() if isinstance(value, dict) else ())]
+        if re.search("[\ud800-\udfff]", "".join(texts)):  # bytes that Python could not decode (PEP 383)
+            raise InputError(key, "contains bytes that are not valid text; check the terminal's encoding")
+    return inputs
+
+
+def _variable(name: str) -> str:
+    if not name or re.search(r"[=%$:]|^\s|\s$", name):
+        raise InputError("env", f"{quoted(name)}: not a variable name; write the name alone, as in PORT=8080")
+    if name.lower() == "computername":
+        raise InputError(
+            "env", f"{quoted(name)}: always set to the node that runs the script; choose that node with 'on'"
+        )
+    return name.lower()
+
+
+def _declared(command: str) -> str:
+    name = PureWindowsPath(command.strip().strip('"'))
+    if not name.name or _NOT_A_NAME.search(command) or " " in (name.suffix or name.name):
+        raise InputError("harmless", f"{quoted(command)}: specify one command name, without arguments or wildcards")
+    if is_modelled_change(command.strip()):
+        raise InputError(
+            "harmless",
+            f"{quoted(command)}: failsim simulates the changes that this command makes, so it cannot be skipped; "
+            "to skip one unsupported line, put the comment 'failsim: harmless' above it",
+        )
+    return command.strip()
+
+
+def check_fit(inputs: Inputs, shell: str | None, surroundings: Surroundings) -> None:
+    """Raise InputError for inputs that this shell cannot take. `shell` None: the text is a list of plain commands."""
+    kind = _KINDS.get(shell or "", "a list of commands")
+    if inputs.arguments and shell not in ("powershell", "cmd"):
+        given = quoted(" ".join(inputs.arguments))
+        raise InputError("arguments", f"{given}: only a .ps1, .cmd or .bat script takes arguments, but this is {kind}")
+    if not inputs.call:
+        return
+    if shell != "powershell":
+        raise InputError("call", f"{quoted(inputs.call)}: only a PowerShell script has functions, but this is {kind}")
+    try:
+        start(shell, inputs.call, Surroundings(surroundings.names, surroundings.node))
+    except SyntaxProblem as problem:
+        raise InputError("call", f"{quoted(inputs.call)}: {problem.problem}") from None
+
+
+def with_inputs(text: str, inputs: Inputs) -> str:
+    """The text and its inputs together: either may name a file beside the script."""
+    return "\n".join((text, *inputs.arguments, inputs.call, *inputs.environment.values()))
+
+
+def as_keys(inputs: Inputs) -> dict[str, Any]:
+    """The inputs as keys of a `script:` step."""
+    values = (list(inputs.arguments), inputs.call, inputs.environment, list(inputs.harmless))
+    return {key: value for key, value in zip(KEYS, values, strict=True) if value}
+
+
+def assumed(inputs: Inputs) -> list[Entry]:
+    """The inputs as assumptions of a run. They belong to no line, which is line 0."""
+    words = " ".join(f'"{word}"' if not word or " " in word else word for word in inputs.arguments)
+    found = [
+        (words, "the script's arguments"),
+        (inputs.call, "called after the script has run"),
+        *((f"{name.upper()}={value}", "an environment variable") for name, value in inputs.environment.items()),
+        *((name, DECLARED) for name in inputs.harmless),
+    ]
+    return [Entry(Status.ASSUMED, Location(0), text, why) for text, why in found if text]

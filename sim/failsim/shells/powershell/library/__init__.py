@@ -1,0 +1,1 @@
+"""The cmdlets and .NET types that the PowerShell interpreter supports."""

@@ -1,0 +1,54 @@
+"""`Restart-Computer` and `Stop-Computer`. `failsim.shells.restarts` models what follows.
+
+Sources:  their pages for Windows PowerShell 5.1: only -Wait waits, and it is ignored for the local computer.
+Assumed:  a node begins to leave the cluster `DELAY` after the command has returned.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from failsim.cluster.generation import SECOND
+from failsim.commands.requests import FOREVER, Command, NodeVerb, OnNode, Shutdown
+from failsim.commands.requests import Shell as Tool
+from failsim.shells.powershell.library import failover
+from failsim.shells.powershell.runtime.binding import cmdlet
+from failsim.shells.powershell.runtime.frames import Stage
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import NOTHING, as_number, each, text_of
+from failsim.shells.restarts import BOOT
+
+DELAY = 10 * SECOND
+
+_CONNECTION = "ComputerName|CN|Server Credential Protocol DcomAuthentication WsmanAuthentication Impersonation"
+CMDLETS = (
+    cmdlet(
+        "Restart-Computer", f"{_CONNECTION} Timeout|TimeoutSec Delay For", "Force|f Wait", "ComputerName Credential"
+    ),
+    cmdlet("Stop-Computer", _CONNECTION, "Force", "ComputerName Credential"),
+)
+
+
+def _shut_down(shell: Shell, stage: Stage, item: Any) -> None:
+    from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
+
+    line, text, here = stage.call.line, stage.call.text, shell.surroundings.node
+    named = [text_of(one) for one in each(stage.given.get("ComputerName", shell.here if item is NOTHING else item))]
+    nodes = {name: shell.disks.machine(name, shell.here) if name else None for name in named}
+    if here in nodes.values():
+        skipped.end_here(shell, f"the script shuts down its own node, {here}, so the remaining commands do not run")
+    timeout = as_number(stage.given.get("Timeout", -1))
+    waits = bool(stage.given.get("Wait")) and timeout is not None and not 0 <= timeout * SECOND < BOOT
+    last = True  # frames run in reverse order, and all nodes restart together
+    for name, node in reversed(nodes.items()):
+        if node is None:
+            shell.pass_over(line, text, shell.surroundings.astray(name))
+            continue
+        shutdown = Shutdown(stage.does == "Restart-Computer", DELAY, last and (waits or here in nodes.values()))
+        command = Command(text, Tool.POWERSHELL, OnNode(NodeVerb.STOP, node, FOREVER), shutdown=shutdown)
+        failover.enter(shell, stage, command, writes=False)
+        last = False
+
+
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {known.name: _shut_down for known in CMDLETS}

@@ -1,0 +1,209 @@
+"""Objects from texts: `Import-Csv`, `ConvertFrom-Csv`, `ConvertFrom-Json`, `ConvertFrom-StringData`.
+
+Sources:  the pages of the four cmdlets.
+"""
+
+from __future__ import annotations
+
+import csv
+import json
+import re
+from collections.abc import Callable
+from typing import Any
+
+from failsim.shells.powershell.library import files
+from failsim.shells.powershell.runtime.binding import cmdlet
+from failsim.shells.powershell.runtime.frames import Stage
+from failsim.shells.powershell.runtime.operators import matched
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.statics import match
+from failsim.shells.powershell.runtime.values import (
+    CUSTOM,
+    NOTHING,
+    Array,
+    Int64,
+    Table,
+    Thing,
+    Trouble,
+    Unclear,
+    Unknown,
+    each,
+    text_of,
+)
+
+CMDLETS = (
+    cmdlet("Import-Csv", "Path LiteralPath Delimiter Header Encoding", "", "Path Delimiter"),
+    cmdlet("ConvertFrom-Csv", "InputObject Delimiter Header", "", "InputObject Delimiter"),
+    cmdlet("ConvertFrom-Json", "InputObject Depth", "NoEnumerate", "InputObject"),
+    cmdlet("ConvertTo-Json", "InputObject Depth", "Compress AsArray", "InputObject"),
+    cmdlet(
+        "Select-String",
+        "Pattern Path LiteralPath InputObject Encoding",
+        "SimpleMatch CaseSensitive Quiet NotMatch",
+        "Pattern Path",
+    ),
+    cmdlet("ConvertFrom-StringData", "StringData", "", "StringData"),
+)
+
+
+def _take(_: Shell, stage: Stage, item: Any) -> None:
+    given = stage.given.get("InputObject", stage.given.get("StringData")) if item is NOTHING else item
+    stage.kept += [one if type(one) is Unknown else text_of(one) for one in each(given)] if given is not None else []
+
+
+def _keep(_: Shell, stage: Stage, item: Any) -> None:
+    stage.kept += [stage.given.pop("*")] if "*" in stage.given else []
+    stage.kept.append(stage.given.get("InputObject") if item is NOTHING else item)
+
+
+def _whole(shell: Shell, stage: Stage) -> str | None:
+    """The text that has come, line below line; None: nobody knows it, nor what it holds."""
+    unknown = next((one for one in stage.kept if type(one) is Unknown), None)
+    if unknown is not None:
+        shell.write([unknown], stage.out)
+        return None
+    return "\n".join(stage.kept)
+
+
+def _import(shell: Shell, stage: Stage, item: Any) -> None:
+    """The file beside the script."""
+    path = stage.given.get("Path", stage.given.get("LiteralPath", None if item is NOTHING else item))
+    for name in each(path):
+        text = files.read(shell, stage, text_of(name))
+        if type(text) is Unknown:
+            shell.write([text], stage.out)
+        elif text is not None:
+            _write_rows(shell, stage, text)
+
+
+def _end_csv(shell: Shell, stage: Stage) -> None:
+    text = _whole(shell, stage)
+    if text is not None:
+        _write_rows(shell, stage, text)
+
+
+def _write_rows(shell: Shell, stage: Stage, text: str) -> None:
+    delimiter = text_of(stage.given.get("Delimiter")) or ","
+    lines = [line for line in text.splitlines(keepends=True) if line.strip() and not line.startswith("#TYPE")]
+    cells = csv.reader(lines, delimiter=delimiter[0], skipinitialspace=True)
+    rows = [[cell.strip(" ") for cell in row] for row in cells]
+    header = [text_of(name) for name in each(stage.given.get("Header"))] if "Header" in stage.given else None
+    names = header or (rows.pop(0) if rows else [])
+    things = [Thing(CUSTOM, zip(names, [*row, *[None] * len(names)], strict=False)) for row in rows]
+    shell.write(things, stage.out)
+
+
+def _end_json(shell: Shell, stage: Stage) -> None:
+    text = _whole(shell, stage)
+    if text is None:
+        return
+    try:
+        found = json.loads(text)
+    except (ValueError, RecursionError):
+        raise Trouble("ArgumentException", "Invalid JSON primitive.", "System.ArgumentException") from None
+    shell.write([_of_json(found)], stage.out)
+
+
+def _end_to_json(shell: Shell, stage: Stage) -> None:
+    """`ConvertTo-Json`: one object alone, several as a list. What lies deeper than `-Depth` is its text."""
+    if not stage.kept:
+        return
+    unknown = next((one for one in stage.kept if type(one) is Unknown), None)
+    depth = stage.given.get("Depth", 2)
+    if unknown is not None or not isinstance(depth, int):
+        shell.write([unknown or depth], stage.out)
+        return
+    try:
+        found = [_as_json(one, depth) for one in stage.kept]
+    except Unclear as unclear:
+        shell.write([unclear.value], stage.out)
+        return
+    whole = found[0] if len(found) == 1 and not stage.given.get("AsArray") else found
+    said = json.dumps(whole, separators=(",", ":")) if stage.given.get("Compress") else json.dumps(whole, indent=4)
+    shell.write([said], stage.out)
+
+
+def _as_json(value: Any, depth: int) -> Any:
+    match value:
+        case None | bool():
+            return value
+        case int():
+            return int(value)
+        case float():
+            return float(value)
+        case list() if depth >= 0:
+            return [_as_json(one, depth - 1) for one in value]
+        case Table() if depth >= 0:
+            return {text_of(key): _as_json(held, depth - 1) for key, held in value.pairs()}
+        case Thing() if depth >= 0:
+            return {name: _as_json(held, depth - 1) for name, held in value.pairs()}
+    return text_of(value)
+
+
+def _of_json(found: Any) -> Any:
+    if isinstance(found, dict):
+        return Thing(CUSTOM, ((name, _of_json(value)) for name, value in found.items()))
+    if isinstance(found, list):
+        return Array(map(_of_json, found))
+    if type(found) is int and not -(2**31) <= found < 2**31:
+        return Int64(found)
+    return found
+
+
+def _end_data(shell: Shell, stage: Stage) -> None:
+    """`Name = Value`, a line each; a backslash escapes."""
+    for text in stage.kept if _whole(shell, stage) is not None else ():
+        lines = [line.strip() for line in text.splitlines() if line.strip() and not line.lstrip().startswith("#")]
+        pairs = [line.partition("=")[::2] for line in lines]
+        shell.write([Table((name.strip(), _unescaped(value.strip())) for name, value in pairs)], stage.out)
+
+
+def _find(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Select-String PATTERN`: the lines that have it, of what comes or of a file."""
+    given = stage.given
+    lines = [given.get("InputObject")] if item is NOTHING else [item]
+    if item is NOTHING and (paths := given.get("Path", given.get("LiteralPath"))) is not None:
+        texts = [files.read(shell, stage, text_of(path)) for path in each(paths)]
+        lines = [
+            line
+            for text in texts
+            if text is not None
+            for line in ([text] if type(text) is Unknown else text.splitlines())
+        ]
+    patterns = [text_of(one) for one in each(given.get("Pattern"))]
+    if given.get("SimpleMatch"):
+        patterns = list(map(re.escape, patterns))
+    for line in lines:
+        if type(line) is Unknown:
+            shell.write([line], stage.out)
+            continue
+        found = next((hit for one in patterns if (hit := matched(line, one, bool(given.get("CaseSensitive"))))), None)
+        if (found is None) == bool(given.get("NotMatch")) and not (given.get("Quiet") and stage.kept):
+            stage.kept.append(True)
+            said = (("Line", text_of(line)), ("Pattern", patterns[0]), ("Matches", Array([match(found)])))
+            info = Thing("Microsoft.PowerShell.Commands.MatchInfo", said, text_of(line))
+            shell.write([True if given.get("Quiet") else info], stage.out)
+
+
+def _end_find(shell: Shell, stage: Stage) -> None:
+    if stage.given.get("Quiet") and not stage.kept:
+        shell.write([False], stage.out)
+
+
+def _unescaped(text: str) -> str:
+    return re.sub(r"\\(.)", lambda found: {"n": "\n", "t": "\t", "r": "\r"}.get(found[1], found[1]), text)
+
+
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+    "Import-Csv": _import,
+    "Select-String": _find,
+    "ConvertTo-Json": _keep,
+    **dict.fromkeys(("ConvertFrom-Csv", "ConvertFrom-Json", "ConvertFrom-StringData"), _take),
+}
+FINISH: dict[str, Callable[[Shell, Stage], None]] = {
+    "ConvertTo-Json": _end_to_json,
+    "Select-String": _end_find,
+    "ConvertFrom-Csv": _end_csv,
+    "ConvertFrom-Json": _end_json,
+    "ConvertFrom-StringData": _end_data,
+}

@@ -1,0 +1,510 @@
+"""The cmdlets of FailoverClusters: what they ask of the cluster, and the objects that they hand on.
+
+Sources:  fact 123 (the cmdlets), 124 (`-Wait` waits to the end by default); the pages of each.
+Assumed:  an object says what was so when it was handed on; a text of it is its name, so that `$group.OwnerNode -eq
+          'NODE1'` means what it says.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from msgspec.structs import replace
+
+from failsim.cluster.database import COMMON
+from failsim.cluster.plan import ResourceType
+from failsim.cluster.reconfiguration import CreateGroup, CreateResource
+from failsim.commands import cmdlets as requests
+from failsim.commands.arguments import CORE_OBJECTS, Code, CommandError, Names, Word, find, has_wildcards, named, show
+from failsim.commands.cluster_exe import property_value
+from failsim.commands.cluster_names import NAME_IT, PLACEHOLDER
+from failsim.commands.cmdlet_specs import FOLLOWED, of_cluster
+from failsim.commands.requests import (
+    FOREVER,
+    AddCheckpoints,
+    ClusterVerb,
+    Command,
+    GroupVerb,
+    NodeVerb,
+    OnCluster,
+    OnGroup,
+    OnNode,
+    OnResource,
+    Reconfigure,
+    Request,
+    ResourceVerb,
+    SetParameters,
+)
+from failsim.commands.requests import Shell as Tool
+from failsim.registry import Value
+from failsim.shells import protocol
+from failsim.shells.addressing import OTHER_CLUSTER
+from failsim.shells.powershell.library.native import pass_over
+from failsim.shells.powershell.library.registry_values import data
+from failsim.shells.powershell.library.requests import typed
+from failsim.shells.powershell.runtime import enumerations, members, operators
+from failsim.shells.powershell.runtime.binding import BINDING, Cmdlet, cmdlet
+from failsim.shells.powershell.runtime.frames import Run, Stage, Then
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    Array,
+    Assumed,
+    Table,
+    Thing,
+    Trouble,
+    Unclear,
+    Unknown,
+    each,
+    text_of,
+)
+from failsim.shells.protocol import Enter, Look
+from failsim.shells.reasons import Reason, needs_edit, prefixed, rejected
+
+SPACE = "Microsoft.FailoverClusters.PowerShell"
+
+CMDLETS: tuple[Cmdlet, ...] = (
+    *(known for name, known in FOLLOWED.items() if "Cluster" in name),
+    cmdlet("Get-Cluster", "[string]Name", "", "Name", others="Domain"),
+    cmdlet("Stop-Cluster", "[string]Cluster|Name InputObject", "Force Confirm", "Cluster", others="Wait"),
+    cmdlet("Start-Cluster", "[string]Cluster|Name", "", "Cluster", others="Wait IgnorePersistentState|IPS"),
+    # The role's network name, addresses and storage are not created: none of them has a checkpoint of the service.
+    of_cluster(
+        "Add-ClusterGenericServiceRole",
+        "[string]ServiceName [string]Name CheckpointKey StaticAddress IgnoreNetwork Storage",
+        "",
+        "Name",
+        "Wait",
+    ),
+)
+
+_PIPED = {
+    ("ClusterResource", "ClusterResource"): "Name",
+    ("ClusterResourceFailure", "ClusterResource"): "Name",
+    ("ClusterParameter", "ClusterResource"): "InputObject",
+    ("ClusterCheckpoint", "ClusterResource"): "ResourceName",
+    ("ClusterOwnerNode", "ClusterResource"): "Resource",
+    ("ClusterResourceDependency", "ClusterResource"): "Resource",
+    ("ClusterGroup", "ClusterGroup"): "Name",
+    ("ClusterOwnerNode", "ClusterGroup"): "Group",
+    ("ClusterNode", "ClusterNode"): "Name",
+    ("Add-ClusterResource", "ClusterGroup"): "Group",
+}
+"""The parameter that a piped object stands for, by cmdlet or noun, and by type (INPUTS of each page)."""
+
+_FILTERS = {
+    ("Get-ClusterResource", "ClusterGroup"): "OwnerGroup",
+    ("Get-ClusterResource", "ClusterNode"): "OwnerNode",
+    ("Get-ClusterGroup", "ClusterNode"): "OwnerNode",
+}
+"""A piped owner selects the objects that have it in this property."""
+
+_TAKE_A_CLUSTER = (
+    *("Get-ClusterResource", "Get-ClusterGroup", "Get-ClusterNode", "Add-ClusterGroup", "Suspend-ClusterNode"),
+    *("Get-ClusterCheckpoint", "Add-ClusterCheckpoint", "Remove-ClusterCheckpoint", "Get-ClusterQuorum"),
+    *("Set-ClusterQuorum", "Stop-Cluster", "Add-ClusterGenericServiceRole"),
+)
+"""A piped cluster only says where these run."""
+
+_MAY_BE_NULL = ("Value", "Owners", "Dependency", "WhatIf", "Confirm")
+
+Filter = tuple[str, str] | None
+"""A property, and the name that it must have."""
+
+
+def _property(kind: str, name: str, value: Any) -> Any:
+    """A property of an object. A state is a name and a number; what no scenario says serves as a name."""
+    if name == "State":
+        return enumerations.member(f"{SPACE}.{kind}State", value) or value
+    if (kind, name) == ("ClusterResource", "Id") or (kind, name, value) == ("Cluster", "Name", PLACEHOLDER):
+        return Assumed(value, f"depends on the {name} property of a {kind} object, which is unknown")
+    return handed(value)
+
+
+def handed(value: Any) -> Any:
+    """What the world hands on, as PowerShell has it."""
+    if isinstance(value, protocol.Thing):
+        text = value.properties.get("Name")
+        properties = ((name, _property(value.kind, name, inner)) for name, inner in value.properties.items())
+        return Thing(f"{SPACE}.{value.kind}", properties, None if text is None else str(text))
+    if isinstance(value, Value):
+        return data(value)
+    return Array(map(handed, value)) if isinstance(value, tuple) else value
+
+
+def _kind(value: Any) -> str:
+    """The type of a cluster object without its namespace; empty for any other value."""
+    return value.kind.rpartition(".")[2] if isinstance(value, Thing) and value.kind.startswith(SPACE) else ""
+
+
+def _unclear(what: str) -> Unclear:
+    return Unclear(Unknown(f"depends on {what}, which is not supported"))
+
+
+def take(shell: Shell, stage: Stage, item: Any) -> None:
+    """Run the cmdlet for a piped object, for each `-InputObject`, or by itself. Raises Trouble and Unclear."""
+    for name, value in stage.given.items():
+        if name not in _MAY_BE_NULL and value in (None, "", []):
+            raise _unclear(f"an empty -{name} argument to {stage.does}")
+    given = dict(stage.given)
+    if isinstance(given.get("InputObject"), str) and stage.does.endswith("-ClusterParameter"):
+        items = [item]  # a resource by its name, as a plain line may give it
+    else:
+        items = each(given.pop("InputObject")) if item is NOTHING and "InputObject" in given else [item]
+    for one in reversed(items):
+        arguments, only = (given, None) if one is NOTHING else _with_input(stage.does, given, one)
+        if stage.does.startswith("Get-"):
+            _look(shell, stage, arguments, only)
+        else:
+            _CHANGES.get(stage.does, _change_each)(shell, stage, arguments)
+
+
+def _with_input(name: str, given: dict[str, Any], item: Any) -> tuple[dict[str, Any], Filter]:
+    """The arguments with what a piped object means to the cmdlet. Raises Unclear if that is not documented."""
+    kind, noun = _kind(item), name.partition("-")[2]
+    if kind == "Cluster" and name in _TAKE_A_CLUSTER:
+        return given, None
+    if (name, kind) in _FILTERS:
+        return given, (_FILTERS[name, kind], text_of(item))
+    if kind == noun == "ClusterCheckpoint" and not name.startswith("Add-"):
+        return {**given, "ResourceName": text_of(item.get("Resource")), "CheckpointName": item.get("Name")}, None
+    parameter = _PIPED.get((name, kind)) or _PIPED.get((noun, kind))
+    if parameter is None or parameter in given:
+        raise _unclear(f"piping {f'a {kind} object' if kind else show(text_of(item))} to {name}")
+    return {**given, parameter: text_of(item)}, None
+
+
+def _command(text: str, request: Request, given: dict[str, Any]) -> Command:
+    return Command(text, Tool.POWERSHELL, request, text_of(given.get("Cluster")))
+
+
+def _failure(name: str, text: str) -> Trouble:
+    return Trouble(name, text, f"{SPACE}.ClusterCmdletException")
+
+
+# --- looking ------------------------------------------------------------------------------------------------
+
+
+def _look(shell: Shell, stage: Stage, given: dict[str, Any], only: Filter) -> None:
+    """Ask for all objects of a kind; names and patterns select among them afterwards. Raises Trouble and Unclear."""
+    wanted = given.get("Name")
+    match stage.does.partition("-")[2]:
+        case "ClusterResource":
+            asked: list[Request] = [OnResource(ResourceVerb.STATUS, None)]
+        case "ClusterGroup":
+            asked = [OnGroup(GroupVerb.STATUS, None)]
+        case "ClusterNode":
+            asked = [OnNode(NodeVerb.STATUS, None)]
+        case "Cluster":
+            asked, given, wanted = [OnCluster(ClusterVerb.LIST)], {"Cluster": wanted}, None
+        case "ClusterParameter":
+            asked = [_query(shell, stage, {**given, "Name": None})]
+            wanted = "*" if wanted is None else wanted
+        case "ClusterCheckpoint" | "ClusterResourceDependency" as noun:
+            subject = "ResourceName" if noun == "ClusterCheckpoint" else "Resource"
+            resources = _expanded(given[subject], shell.surroundings.names.resources) if subject in given else [None]
+            asked = [_query(shell, stage, {**given, subject: resource}) for resource in resources]
+        case _:
+            asked = [_query(shell, stage, given)]
+    if has_wildcards(text_of(given.get("Cluster"))):
+        raise _unclear("a wildcard in a cluster name")
+    patterns = None if wanted is None else [text_of(name) for name in each(wanted)]
+    for request in reversed(asked):
+        shell.frames.append(Then("looked", [stage, patterns, only], Look(_command("", request, given), shell.node)))
+
+
+def _expanded(patterns: Any, known: tuple[str, ...]) -> list[str]:
+    """The names, with each pattern replaced by the known names that it matches."""
+    found: list[str] = []
+    for pattern in map(text_of, each(patterns)):
+        found += filter(operators.wildcard(pattern).fullmatch, known) if has_wildcards(pattern) else [pattern]
+    return found
+
+
+def _query(shell: Shell, stage: Stage, given: dict[str, Any]) -> Request:
+    """The request of a cmdlet that only reads. Raises Trouble and Unclear."""
+    try:
+        return _request(stage.does, given, shell.surroundings.names)
+    except CommandError as error:
+        if error.code is Code.CORE_OBJECT:
+            raise _unclear("a query for a core cluster group or resource") from None
+        raise _failure("ClusterObjectNotFound", f"{stage.does}: {error.problem}") from None
+
+
+_NOUNS = {"ClusterResource": "resource", "ClusterGroup": "group", "ClusterNode": "node"}
+
+
+def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: Filter) -> None:
+    answer, noun = shell.answer, stage.does.partition("-")[2]
+    assert answer is not None
+    if answer.error == OTHER_CLUSTER:
+        why = Reason(f"depends on a cluster that may not be the simulated one: {answer.output}", NAME_IT)
+        shell.write([Unknown(why)], stage.out)
+        return
+    if answer.error:
+        shell.complain(_failure("ClusterCommandFailed", answer.output or answer.error), stage.action)
+        return
+    things = [handed(thing) for thing in answer.things]
+    whole = shell.surroundings.registry is None
+    if whole:
+        for thing in things:
+            thing.put(members.WHOLE, True)
+    if only is not None:
+        things = [thing for thing in things if text_of(thing.get(only[0])).lower() == only[1].lower()]
+        if not things and only[1].lower() in CORE_OBJECTS:
+            raise _unclear(f"a query for the resources of {show(only[1])}")
+    found: list[Any] = things if patterns is None else []
+    for pattern in patterns or ():
+        matches = operators.wildcard(pattern).fullmatch
+        here = [thing for thing in things if matches(text_of(thing)) or text_of(thing).lower() == pattern.lower()]
+        found += here
+        if noun == "ClusterParameter":
+            if (not here or has_wildcards(pattern)) and not whole:  # a scenario need not list all parameters
+                why = Reason("depends on resource parameters that are not listed in the cluster file", _LIST_PARAMETER)
+                found.append(Unknown(why))
+        elif not here and CORE_OBJECTS.get(pattern.lower()) == _NOUNS[noun]:
+            found.append(Thing(f"{SPACE}.{noun}", (("Name", pattern),), pattern))
+        elif not here and not has_wildcards(pattern):
+            text = f"The cluster {_NOUNS[noun]} '{pattern}' was not found."
+            shell.complain(_failure("ClusterObjectNotFound", text), stage.action)
+    shell.write(found, stage.out)
+
+
+_LIST_PARAMETER = "query the parameter by name, and add it to the resource's 'parameters' in the cluster file"
+
+
+# --- changing -----------------------------------------------------------------------------------------------
+
+
+def _request(name: str, given: dict[str, Any], names: Names) -> Request:
+    """What a cmdlet with these arguments asks for. A switch that is off is left out. Raises CommandError."""
+    entry = FOLLOWED[name]
+    words = {
+        parameter: Word(_written(value), 0, bare=not isinstance(value, str))
+        for parameter, value in given.items()
+        if (parameter in entry.values and value is not None) or (parameter in entry.switches and value)
+    }
+    return requests.request_of(name, words, names)
+
+
+def _written(value: Any) -> str:
+    return ",".join(map(text_of, value)) if isinstance(value, list) else text_of(value)
+
+
+def _change_each(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+    """One change for each name of a list, or for each entry of `Set-ClusterParameter -Multiple`."""
+    table = given.get("Multiple", given.get("Name"))
+    if stage.does == "Set-ClusterParameter" and isinstance(table, Table):
+        others = {name: value for name, value in given.items() if name != "Multiple"}
+        changes = [{**others, "Name": text_of(key), "Value": value} for key, value in table.pairs()]
+    else:
+        changes = [{**given, "Name": name} for name in each(given["Name"])] if "Name" in given else [given]
+    for arguments in reversed(changes):
+        change(shell, stage, arguments)
+
+
+def _remove_checkpoint(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+    """`Remove-ClusterCheckpoint`. Without -ResourceName, the checkpoint is found by its name. Raises Unclear."""
+    key = text_of(given.get("CheckpointName"))
+    if "*" in key or "?" in key:
+        raise _unclear("a wildcard in -CheckpointName")
+    if not key or "ResourceName" in given:
+        change(shell, stage, given)
+        return
+    query = _command("", OnResource(ResourceVerb.CHECKPOINTS, None, name=key), given)
+    shell.frames.append(Then("checkpoint to remove", [stage, given], Look(query, shell.node, instant=True)))
+
+
+def _remove_checkpoint_then(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+    answer = shell.answer
+    assert answer is not None
+    if len(answer.things) == 1:
+        change(shell, stage, _with_input(stage.does, given, handed(answer.things[0]))[0])
+        return
+    why = needs_edit(f"{len(answer.things)} resources have a checkpoint with this name", "add -ResourceName")
+    pass_over(shell, stage.call.text, answer.output if answer.error else why, stage.call.line)
+
+
+def change(shell: Shell, stage: Stage, given: dict[str, Any], *, writes: bool = True) -> None:
+    """Enter the change that a cmdlet asks for with these arguments. `writes`: it outputs the changed object."""
+    if given.get("WhatIf"):
+        return
+    hidden = ("ErrorAction", "WarningAction", "Confirm", "WhatIf")
+    shown = [(name, value) for name, value in given.items() if not name.startswith("*") and name not in hidden]
+    off = [f"-{name}:$false" for name, value in shown if value is False and name != "Value"]
+    text = " ".join([typed(stage.does, *(each for each in shown if each[1] is not False or each[0] == "Value")), *off])
+    try:
+        request = _request(stage.does, given, shell.surroundings.names)
+    except CommandError as error:
+        pass_over(shell, stage.call.text, rejected(error), stage.call.line)
+        shell.complain(_failure("ClusterObjectNotFound", f"{stage.does}: {error.problem}"), stage.action, shown=True)
+        return
+    enter(shell, stage, _command(text, request, given), writes=writes)
+
+
+def enter(shell: Shell, stage: Stage, command: Command, *, writes: bool = True) -> None:
+    """Enter a command. `writes`: output the changed object afterwards."""
+    node, line = shell.node, stage.call.line
+    label = f"line {line}" + (f" on {node}" if node else "")
+    shell.frames.append(
+        Then("changed", [stage, command, writes and stage.out is not None], Enter(command, label, node))
+    )
+
+
+def _changed_then(shell: Shell, stage: Stage, command: Command, writes: bool) -> None:
+    """The command has returned: it hands on the object that it was about, as it is now."""
+    answer = shell.answer
+    assert answer is not None
+    if answer.error and answer.error != "ERROR_IO_PENDING":
+        shell.complain(_failure("ClusterCommandFailed", answer.output or answer.error), stage.action, shown=True)
+        return
+    names = shell.surroundings.names
+    again: Request | None = None
+    match command.request:  # what a script makes, it may name
+        case Reconfigure(change=CreateGroup(group=str(name))):
+            names = replace(names, groups=(*names.groups, name))
+        case Reconfigure(change=CreateResource(resource=str(name))):
+            running = {**names.running, name: False} if name not in names.running else names.running
+            names = replace(names, resources=(*names.resources, name), running=running)
+        case OnResource(resource=str(name)):
+            again = OnResource(ResourceVerb.STATUS, name)
+        case OnGroup(group=str(name)):
+            again = OnGroup(GroupVerb.STATUS, name)
+        case OnNode(node=node):
+            again = OnNode(NodeVerb.STATUS, node or shell.here)
+    shell.surroundings = replace(shell.surroundings, names=names)
+    if writes and again is not None:
+        shell.frames.append(
+            Then("looked", [stage, None, None], Look(replace(command, text="", request=again), shell.node))
+        )
+    elif writes and not isinstance(command.request, SetParameters):
+        shell.write([Unknown(f"depends on the output of {stage.does}, which is not simulated")], stage.out)
+
+
+# --- whole clusters and roles -------------------------------------------------------------------------------
+
+
+def _cluster(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+    """`Stop-Cluster`, `Start-Cluster`: the cluster service of every node."""
+    verb = NodeVerb.STOP if stage.does == "Stop-Cluster" else NodeVerb.START
+    for node in reversed(shell.surroundings.names.nodes):
+        enter(shell, stage, _command(f"{stage.does} ({node})", OnNode(verb, node, FOREVER), given))
+
+
+def _role(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+    """`Add-ClusterGenericServiceRole`: a group with the service as its resource, which comes online."""
+    if "ServiceName" not in given:
+        raise Trouble("MissingMandatoryParameter", f"{stage.does} requires -ServiceName.", BINDING)
+    service = text_of(given["ServiceName"])
+    group = text_of(given.get("Name") or service)
+    keys = given.get("CheckpointKey")
+    names = shell.surroundings.names
+    names = replace(names, services={**names.services, service: service}, running={**names.running, service: True})
+    shell.surroundings = replace(shell.surroundings, names=names)
+    steps: list[Request] = [
+        Reconfigure(CreateGroup(group)),
+        Reconfigure(CreateResource(service, group, ResourceType.GENERIC_SERVICE)),
+        SetParameters(service, (("ServiceName", Value.sz(service)),)),
+        *([AddCheckpoints(service, tuple(map(text_of, each(keys))))] if keys is not None else []),
+        OnGroup(GroupVerb.ONLINE, group, wait=FOREVER),
+    ]
+    for request in reversed(steps):
+        enter(shell, stage, _command(stage.call.text, request, given), writes=request is steps[-1])
+
+
+_CHANGES = {
+    "Stop-Cluster": _cluster,
+    "Start-Cluster": _cluster,
+    "Add-ClusterGenericServiceRole": _role,
+    "Remove-ClusterCheckpoint": _remove_checkpoint,
+}
+
+
+# --- properties that are asked for ------------------------------------------------------------------------------
+
+
+def ask_for(shell: Shell, frame: Run, of: Any, name: str) -> bool:
+    """Ask the cluster for a property that an object has and was not handed on with it; False: nobody is asked."""
+    if not isinstance(of, Thing) or not of.kind.startswith(SPACE) or of.has(name):
+        return False
+    kind, names = of.kind.rpartition(".")[2], shell.surroundings.names
+    common = find(name, tuple(COMMON))
+    if kind == "ClusterResource" and common not in (None, "Description") and text_of(of) in names.resources:
+        request: Request = OnResource(ResourceVerb.COMMON, text_of(of), name=common)
+    elif kind == "ClusterGroup" and text_of(of) in names.groups and not of.has("State"):
+        request = OnGroup(GroupVerb.STATUS, text_of(of))
+    elif kind == "ClusterNode" and text_of(of) in names.nodes and not of.has("State"):
+        request = OnNode(NodeVerb.STATUS, text_of(of))
+    else:
+        return False
+    frame.values.append(None)
+    ask = Look(Command("", Tool.POWERSHELL, request), shell.node)
+    shell.frames.append(Then("property of", [frame, name], ask))
+    return True
+
+
+def _property_then(shell: Shell, frame: Run, name: str) -> None:
+    """The cluster has said how the object stands."""
+    answer = shell.answer
+    assert answer is not None
+    if not answer.things:
+        frame.values[-1] = Unknown(f"depends on the {name} property of a cluster object that could not be queried")
+        return
+    found = handed(answer.things[0])
+    frame.values[-1] = found.get("Value") if found.kind.endswith("ClusterParameter") else members.get(found, name)
+
+
+# --- properties that can be set -----------------------------------------------------------------------------
+
+
+def sets(of: Any, name: str) -> bool:
+    """Whether `$of.name = value` is meant to change the cluster, and not a property that the script has added."""
+    return bool(_kind(of)) and (not of.has(name) or name.lower() in _HANDED_ON)
+
+
+_HANDED_ON = frozenset(map(str.lower, (*requests.NODE_PROPERTIES, *requests.CLUSTER_PROPERTIES, "OwnerNode", "Value")))
+
+
+def set_property(shell: Shell, of: Thing, name: str, value: Any, text: str) -> None:
+    """Change a common property of a node, a resource or the cluster; any other is unresolved."""
+    kind, names = _kind(of), shell.surroundings.names
+    known = find(name, _SETTABLE.get(kind, ()))
+    if known is None or type(value) is Unknown:
+        why = (
+            value.why
+            if type(value) is Unknown
+            else f"depends on the {name} property of a {kind}, which is not simulated"
+        )
+        shell.pass_over(shell.line(), text, prefixed("its effect", why))
+        return
+    word, subject = Word(text_of(value), 0), Word(text_of(of), 0)
+    try:
+        if kind == "ClusterResource":
+            values = ((known, property_value(known, word, COMMON)),)
+            request: Request = SetParameters(named(subject, names.resources, "resource"), values, common=True)
+        else:
+            request = requests.assigned(subject.text if kind == "ClusterNode" else None, known, word, names)
+    except CommandError as error:
+        shell.pass_over(shell.line(), text, rejected(error))
+        return
+    if of.has(known):
+        of.put(known, value)
+    command = Command(text, Tool.POWERSHELL, request)
+    ask = Enter(command, f"line {shell.line()}", shell.node)
+    shell.frames.append(Then("changed", [Stage(None, None), command, False], ask))
+
+
+_SETTABLE = {
+    "ClusterResource": tuple(COMMON),
+    "ClusterNode": ("NodeWeight",),
+    "Cluster": ("DynamicQuorum", "LowerQuorumPriorityNodeID"),
+}
+
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {known.name: take for known in CMDLETS}
+THEN: dict[str, Callable[..., None]] = {
+    "looked": _looked_then,
+    "changed": _changed_then,
+    "checkpoint to remove": _remove_checkpoint_then,
+    "property of": _property_then,
+}

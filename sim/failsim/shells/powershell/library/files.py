@@ -1,0 +1,293 @@
+r"""The files that a script writes and reads: `... | Out-File x.reg`, `Set-Content`, `> x.reg`, `Export-Clixml`.
+
+Sources:  the pages of the cmdlets; about_Redirection.
+"""
+
+from __future__ import annotations
+
+import ntpath
+import re
+from collections.abc import Callable
+from typing import Any
+
+from failsim.commands.arguments import Files
+from failsim.shells import filesystem
+from failsim.shells.file_commands import copied, removed
+from failsim.shells.powershell.runtime import values
+from failsim.shells.powershell.runtime.binding import cmdlet
+from failsim.shells.powershell.runtime.frames import Stage
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    OPAQUE,
+    Array,
+    Table,
+    Thing,
+    Trouble,
+    Unclear,
+    Unknown,
+    each,
+    text_of,
+)
+from failsim.shells.reasons import may_not_exist, not_supplied
+
+_CONTENT = "Path LiteralPath Value Encoding Credential"
+CMDLETS = (
+    cmdlet(
+        "Out-File",
+        "FilePath LiteralPath Encoding InputObject Width",
+        "Append Force NoNewline",
+        "FilePath Encoding",
+    ),
+    *(cmdlet(name, _CONTENT, "Force NoNewline PassThru", "Path Value") for name in ("Set-Content", "Add-Content")),
+    cmdlet("Export-Clixml", "Path LiteralPath InputObject Depth Encoding", "Force", "Path"),
+    cmdlet(
+        "Export-Csv",
+        "Path LiteralPath InputObject Delimiter Encoding",
+        "Force NoTypeInformation",
+        "Path Delimiter",
+    ),
+    cmdlet("Import-Clixml", "Path LiteralPath", "", "Path"),
+)
+
+
+def text(shell: Shell, name: str) -> Any:
+    """The text of a file as it is on this node; Unknown: nobody knows it here; None: there is no such file."""
+    held = shell.surroundings.held(name, shell.disks, shell.here)
+    found = filesystem.text_of(held)
+    if found is None:
+        return None if held is None else Unknown(f"depends on {name}, which is not a text file")
+    return Unknown(found.unknown) if found.unknown else found.text
+
+
+def read(shell: Shell, stage: Stage, name: str) -> Any:
+    """The text of a file that a cmdlet reads; Unknown: nobody knows it here; None: it complains, as it is not there."""
+    found = text(shell, name)
+    if found is None and not shell.disks.is_gone(name, shell.here):
+        return Unknown(not_supplied(name))
+    if found is None:
+        said = f"Cannot find path '{name}' because it does not exist."
+        shell.complain(
+            Trouble("PathNotFound", said, "System.Management.Automation.ItemNotFoundException"), stage.action
+        )
+    return found
+
+
+def readers(shell: Shell) -> Files:
+    """How commands read files where the script is now."""
+    return shell.surroundings.readers(shell.disks, shell.here)
+
+
+def keep(shell: Shell, name: Any, there: bool = True) -> None:
+    """The script has made a file or a folder of which nobody knows what it holds, or removed it."""
+    content = (
+        filesystem.Written(
+            "", f"depends on the contents of {text_of(name)}, which the script creates but failsim does not simulate"
+        )
+        if there
+        else None
+    )
+    shell.disks = shell.disks.having(text_of(name), shell.here, content)
+
+
+def exists(shell: Shell, name: Any) -> Any:
+    """Whether there is such a file or folder on this node; Unknown: nobody knows here."""
+    path = text_of(name)
+    found = shell.surroundings.has(path, shell.disks, shell.here)
+    why = may_not_exist(path)
+    return Unknown(why) if found is None else found
+
+
+def take(shell: Shell, stage: Stage, item: Any) -> None:
+    """What comes to a file; alone, a cmdlet has it in its arguments. An unmodelled parameter makes the file unknown."""
+    given = stage.given.get("Value", stage.given.get("InputObject")) if item is NOTHING else item
+    items = each(given) if given is not None else []
+    stage.kept += [*items, stage.given.pop("*")] if "*" in stage.given else items
+    if stage.given.get("PassThru"):
+        shell.write(items, stage.out)
+
+
+_OTHER_DRIVE = re.compile(r"(?:env|variable|function|alias|hklm|hkcu):|(?:[\w.]+\\)?registry::", re.IGNORECASE)
+
+
+def _paths(stage: Stage) -> list[str]:
+    """The files that a cmdlet writes, as far as they are known. Raises Trouble for a path that is no file."""
+    given = stage.given
+    paths = each(given.get("FilePath", given.get("Path", given.get("LiteralPath"))))
+    if any(_OTHER_DRIVE.match(path.begins if type(path) is Unknown else text_of(path)) for path in paths):
+        raise Trouble("NotFollowed", f"{stage.does} is supported only for files")
+    return [] if given.get("WhatIf") else [text_of(path) for path in paths if type(path) is not Unknown]
+
+
+def finish(shell: Shell, stage: Stage) -> None:
+    """Everything has come: the file is written."""
+    given = stage.given
+    unknown = next((one for one in stage.kept if type(one) is Unknown), None)
+    objects = [one for one in stage.kept if isinstance(one, Thing | Table)]
+    if unknown is None and objects and (stage.does == "Out-File" or any(one.has(OPAQUE) for one in objects)):
+        unknown = Unknown("depends on how PowerShell formats objects as text, which is not simulated")
+    lines = [] if unknown is not None else list(map(text_of, stage.kept))
+    text = ("" if given.get("NoNewline") else "\n").join([*lines, ""])
+    for name in _paths(stage):
+        held = shell.surroundings.held(name, shell.disks, shell.here)
+        adds = given.get("Append") or stage.does == "Add-Content"
+        before = (filesystem.text_of(held) if adds else None) or filesystem.Written("")
+        why = before.unknown or (unknown.why if unknown is not None else "")
+        shell.disks = shell.disks.having(name, shell.here, filesystem.Written(before.text + text, why))
+
+
+def static(shell: Shell, name: str, given: list[Any]) -> Any:
+    """`[IO.File]::WriteAllText(PATH, TEXT)` and its like. Raises Trouble."""
+    path, value = (text_of(given[0]) if given else ""), (given[1] if len(given) > 1 else None)
+    if name == "exists":
+        return exists(shell, path)
+    if name.startswith(("get", "enumerate", "readallbytes")):
+        return Unknown(f"depends on the contents or properties of {path or 'a folder'}, which are unknown")
+    if name == "createdirectory":
+        keep(shell, path)
+        return Unknown(f"depends on the folder {path}, which is not simulated")
+    if name in ("readalltext", "readalllines") and path:
+        found = text(shell, path)
+        if found is None and shell.disks.is_gone(path, shell.here):
+            raise Trouble("FileNotFoundException", f"Could not find file '{path}'.", "System.IO.FileNotFoundException")
+        if found is None:
+            return Unknown(not_supplied(path))
+        return Array(found.splitlines()) if name == "readalllines" and type(found) is not Unknown else found
+    if name == "delete":
+        shell.disks = removed(path, shell.disks, shell.here)
+    elif name in ("copy", "move") and value is not None:
+        done = copied(path, text_of(value), shell.surroundings, shell.disks, shell.here)
+        if done is None:
+            raise Trouble("FileNotFoundException", f"Could not find file '{path}'.", "System.IO.FileNotFoundException")
+        shell.disks = removed(path, done, shell.here) if name == "move" else done
+    elif name in ("writealltext", "appendalltext", "writealllines", "appendalllines") and len(given) > 1:
+        lines = "".join(f"{text_of(one)}\n" for one in each(value)) if name.endswith("lines") else text_of(value)
+        held = shell.surroundings.held(path, shell.disks, shell.here) if name.startswith("append") else None
+        before = filesystem.text_of(held) or filesystem.Written("")
+        shell.disks = shell.disks.having(path, shell.here, filesystem.Written(before.text + lines, before.unknown))
+    else:
+        why = f"file method {name}() is not supported with these arguments"
+        raise Trouble("MethodNotFound", f"File method {name}() is not supported with these arguments.", why=why)
+    return NOTHING
+
+
+def carry(shell: Shell, stage: Stage, path: str) -> None:
+    """`Copy-Item`, `Move-Item`, `Rename-Item`, `Remove-Item` on files, with `-ToSession` and `-FromSession`."""
+    given, here = stage.given, shell.here
+    goal = given.get("Destination", "." if stage.does == "Copy-Item" else None)
+    if given.get("NewName") is not None:
+        goal = ntpath.join(ntpath.dirname(path), text_of(given["NewName"]))
+    there, source = (_node_of(shell, given.get(name)) for name in ("ToSession", "FromSession"))
+    found: filesystem.Disks | None = shell.disks
+    if goal is not None:
+        folder = bool(given.get("Recurse"))
+        found = copied(path, text_of(goal), shell.surroundings, shell.disks, source, there, folder=folder)
+    if found is None:
+        said = f"Cannot find path '{path}' because it does not exist."
+        trouble = Trouble("PathNotFound", said, "System.Management.Automation.ItemNotFoundException")
+        shell.complain(trouble, stage.action)
+        return
+    shell.disks = found if stage.does == "Copy-Item" else removed(path, found, here)
+
+
+def _node_of(shell: Shell, session: Any) -> str:
+    """The node to which a session leads; without one, where the script is now."""
+    name = text_of(session.get("ComputerName")) if isinstance(session, Thing) else "."
+    return shell.disks.machine(name, shell.here) or name
+
+
+# --- objects in files -----------------------------------------------------------------------------------------
+
+
+def _export(shell: Shell, stage: Stage) -> None:
+    """`Export-Clixml` and `Export-Csv`: the objects as they are now."""
+    given, written = stage.given, filesystem.Written("")
+    try:
+        if stage.does == "Export-Clixml":
+            written = filesystem.Written("", objects=tuple(map(_frozen, stage.kept)))
+        else:
+            written = filesystem.Written(_table(stage.kept, text_of(given.get("Delimiter")) or ","))
+    except Unclear as unclear:
+        written = filesystem.Written("", unclear.value.why)
+    for name in _paths(stage):
+        shell.disks = shell.disks.having(name, shell.here, written)
+
+
+def _table(items: list[Any], delimiter: str) -> str:
+    """The objects as CSV, with the properties of the first. Raises Unclear."""
+    things = [item for item in items if isinstance(item, Thing)]
+    if len(things) < len(items):
+        raise Unclear(
+            next(
+                (item for item in items if type(item) is Unknown),
+                Unknown("depends on CSV output for values without properties, which is not supported"),
+            )
+        )
+    names = [name for name, _ in things[0].pairs()] if things else []
+    rows = [names, *([text_of(thing.get(name)) for name in names] for thing in things)]
+    return "".join(delimiter.join(f'"{cell.replace(chr(34), chr(34) * 2)}"' for cell in row) + "\n" for row in rows)
+
+
+def _frozen(value: Any) -> Any:
+    """An object as data that nobody changes. Raises Unclear for what is none."""
+    if type(value) in _PLAIN:
+        return value
+    match value:
+        case Thing():
+            members = tuple((name, _frozen(values.plain(held))) for name, held in value.members.values())
+            return "thing", value.kind, members, value.text
+        case Table():
+            return "table", tuple((_frozen(key), _frozen(held)) for key, held in value.pairs())
+        case list():
+            return "list", tuple(map(_frozen, value))
+        case str():
+            return "of", type(value).__name__, str(value)
+        case int():
+            return "of", type(value).__name__, int(value)
+        case float():
+            return "of", type(value).__name__, float(value)
+    raise Unclear(
+        value if type(value) is Unknown else Unknown("depends on exporting an object whose type is not supported")
+    )
+
+
+_PLAIN = (bool, int, float, str, type(None))
+
+
+def _thawed(data: Any) -> Any:
+    match data:
+        case ("thing", str(kind), members, text):
+            kind = kind if kind.startswith("Deserialized.") else f"Deserialized.{kind}"
+            return Thing(kind, ((name, _thawed(held)) for name, held in members), text)
+        case ("table", pairs):
+            return Table((_thawed(key), _thawed(held)) for key, held in pairs)
+        case ("list", items):
+            return Array(map(_thawed, items))
+        case ("of", str(kind), plain):
+            return getattr(values, kind)(plain)
+    return data
+
+
+def _import(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Import-Clixml`: what was exported on this node."""
+    for path in each(stage.given.get("Path", stage.given.get("LiteralPath", None if item is NOTHING else item))):
+        held = shell.surroundings.held(text_of(path), shell.disks, shell.here)
+        if isinstance(held, filesystem.Written) and held.objects:
+            shell.write([_thawed(one) for one in held.objects], stage.out)
+        elif (found := read(shell, stage, text_of(path))) is not None:
+            unknown = (
+                found
+                if type(found) is Unknown
+                else Unknown(f"depends on the file {text_of(path)}, which failsim cannot import")
+            )
+            shell.write([unknown], stage.out)
+
+
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+    **{known.name: take for known in CMDLETS},
+    "Import-Clixml": _import,
+}
+FINISH: dict[str, Callable[[Shell, Stage], None]] = {
+    **dict.fromkeys(("Out-File", "Set-Content", "Add-Content"), finish),
+    **dict.fromkeys(("Export-Clixml", "Export-Csv"), _export),
+}

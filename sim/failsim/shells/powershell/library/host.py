@@ -1,0 +1,247 @@
+"""The cmdlets that say something, ask for something, wait or tell the time.
+
+Sources:  the page of each (Microsoft.PowerShell.Utility).
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+from failsim.history.account import Entry, Status
+from failsim.shells.environment import CONFIRMS
+from failsim.shells.powershell.library import native
+from failsim.shells.powershell.runtime import dates, opaque_types, operators
+from failsim.shells.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, cmdlet
+from failsim.shells.powershell.runtime.frames import Pipe, Stage, Then
+from failsim.shells.powershell.runtime.members import get
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.statics import WATCH
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    Array,
+    Assumed,
+    Date,
+    Span,
+    Thing,
+    Trouble,
+    Unclear,
+    Unknown,
+    convert,
+    each,
+    text_of,
+    truth,
+)
+from failsim.shells.protocol import Clock, Note, Pause
+from failsim.shells.reasons import needs_edit
+
+# --- saying, looking, waiting -------------------------------------------------------------------------------
+
+
+def _write_output(shell: Shell, stage: Stage, item: Any) -> None:
+    if item is not NOTHING:
+        shell.write([item], stage.out)
+        return
+    given = stage.given.get("InputObject", [])
+    shell.write(each(given), stage.out)
+
+
+def _begin_output(shell: Shell, stage: Stage) -> None:
+    """Every word behind `Write-Output` and `Write-Host` counts."""
+    given = list(arguments(shell, stage.call))
+    loose: list[Any] = []
+    whole = False
+    while given:
+        kind, name, value, _ = given.pop(0)
+        low = name.lower()
+        if kind == "value" or "inputobject".startswith(low):
+            loose += [] if kind == "parameter" else [value]
+        elif "noenumerate".startswith(low):
+            whole = kind == "parameter" or truth(value)
+        elif low in COMMON:
+            del given[: kind == "parameter"]
+        elif low not in COMMON_SWITCHES:
+            loose += [f"-{name}"] if kind == "parameter" else [f"-{name}:", value]
+    loose = [Array(loose)] if whole else loose
+    stage.given = {"InputObject": Array(loose[0] if len(loose) == 1 and isinstance(loose[0], list) else loose)}
+
+
+def _begin_host(shell: Shell, stage: Stage) -> None:
+    words = []
+    rest = list(arguments(shell, stage.call))
+    while rest:
+        kind, name, value, _ = rest.pop(0)
+        if kind == "parameter" and name.lower() not in ("nonewline", "nonew", "object", "message"):
+            del rest[:1]  # a colour, a separator
+        elif kind == "value" or (kind == "named" and name.lower() in ("object", "message")):
+            words.append(value)
+    stage.given = {"InputObject": words}
+
+
+def _write_host(shell: Shell, stage: Stage, item: Any) -> None:
+    _merge(shell, stage)
+    if shell.result is not None:
+        words = stage.given["InputObject"] if item is NOTHING else [item]
+        shell.said.append(" ".join(text_of(word) for word in words))
+
+
+def _message(value: Any) -> str:
+    """An error is raised even if its text is not known."""
+    try:
+        return text_of(value)
+    except Unclear as unclear:
+        return Assumed("(unknown message)", unclear.value.why)
+
+
+def _write_error(shell: Shell, stage: Stage, item: Any) -> None:
+    text = _message(
+        next((stage.given[name] for name in ("Message", "Exception", "ErrorRecord") if name in stage.given), item)
+    )
+    name = _message(stage.given.get("ErrorId", text))
+    shell.complain(Trouble(name, text, "Microsoft.PowerShell.Commands.WriteErrorException"), stage.action)
+
+
+_STREAMS = {"Write-Warning": 3, "Write-Verbose": 4, "Write-Debug": 5, "Write-Information": 6, "Write-Host": 6}
+
+
+def _merge(shell: Shell, stage: Stage, _: Any = None) -> None:
+    """With `3>&1` and its like, a message becomes output of the innermost command that has the redirection."""
+    merges = re.compile(rf"\s[{_STREAMS[stage.does]}*]>&1[^}}]*\Z")
+    stages = (one for frame in reversed(shell.frames) if type(frame) is Pipe for one in reversed(frame.stages))
+    into = next((one for one in stages if one.call is not None and merges.search(one.call.text)), None)
+    if into is not None:
+        shell.write([Unknown(f"depends on the redirected output of {stage.does}, which is not simulated")], into.out)
+
+
+def _write_warning(shell: Shell, stage: Stage, _: Any) -> None:
+    _merge(shell, stage)
+    given = re.search(r"\s-(?:WarningAction|wa)\W+(\w+)", stage.call.text, re.IGNORECASE)
+    if (given[1] if given else text_of(shell.variable("warningpreference"))).lower() == "stop":
+        shell.complain(
+            Trouble("ActionPreferenceStop", "The command stopped because the warning action is set to Stop."), "stop"
+        )
+
+
+def _sleep(shell: Shell, stage: Stage, _: Any) -> None:
+    length = 0.0
+    for name, unit in (("Seconds", 1_000_000), ("Milliseconds", 1000), ("Duration", 1_000_000)):
+        value = stage.given.get(name)
+        if isinstance(value, Span):
+            length += value.length
+        elif value is not None:
+            length += convert("double", value) * unit
+    if length < 0 or length > 2**52:
+        raise Trouble("ParameterArgumentValidationError", "The Start-Sleep duration is out of range.", BINDING)
+    shell.frames.append(Then("nothing", [], Pause(round(length))))
+
+
+def _date(shell: Shell, stage: Stage, _: Any) -> None:
+    if stage.given.get("Date") is not None:
+        shell.write([_in_form(convert("datetime", stage.given["Date"]), stage)], stage.out)
+        return
+    shell.frames.append(Then("date", [stage], Clock()))
+
+
+def _date_then(shell: Shell, stage: Stage) -> None:
+    assert shell.answer is not None
+    if re.fullmatch(r"HH?(?::?mm)?", text_of(stage.given.get("Format"))):
+        shell.reads_time()
+    shell.write([_in_form(Date(shell.answer.now), stage)], stage.out)
+
+
+def _in_form(date: Date, stage: Stage) -> Any:
+    form = stage.given.get("Format")
+    if "UFormat" in stage.given and (form := dates.from_unix(text_of(stage.given["UFormat"]))) is None:
+        return Unknown(dates.DAY)
+    return date if form is None else dates.written(date, text_of(form))
+
+
+def _now_then(shell: Shell, which: str, of: Any = None) -> None:
+    """`[datetime]::Now`; a stopwatch that starts, and how long ago that was."""
+    assert shell.answer is not None
+    now = shell.answer.now
+    found: Any = Date(now - now % 86_400_000_000 if which == "today" else now)
+    if which == "watch":
+        found = Thing(WATCH, (("Started", found), ("IsRunning", True)))
+    elif which.startswith("elapsed"):
+        length = Span(now - of.get("Started").at)
+        found = length if which == "elapsed" else get(length, "TotalMilliseconds")
+    shell.run_frame().values[-1] = found
+
+
+def _new_span(shell: Shell, stage: Stage, _: Any) -> None:
+    given = stage.given
+    if given.get("Start") is not None or given.get("End") is not None:
+        both = given.get("Start") is not None and given.get("End") is not None
+        shell.frames.append(Then("span", [stage], None if both else Clock()))
+        return
+    units = {"Days": 86_400_000_000, "Hours": 3_600_000_000, "Minutes": 60_000_000, "Seconds": 1_000_000}
+    length = sum(convert("double", given[name]) * unit for name, unit in units.items() if given.get(name) is not None)
+    shell.write([Span(round(length))], stage.out)
+
+
+def _span_then(shell: Shell, stage: Stage) -> None:
+    """The end that is not given is now."""
+    now = Date(shell.answer.now if shell.answer is not None else 0)
+    start, end = (convert("datetime", stage.given.get(name) or now) for name in ("Start", "End"))
+    shell.write([operators.subtract(end, start)], stage.out)
+
+
+def _random(shell: Shell, stage: Stage, _: Any) -> None:
+    """Any of them."""
+    items = each(stage.given["InputObject"]) if stage.given.get("InputObject") is not None else []
+    shell.write([Unknown("depends on the result of Get-Random", among=tuple(items))], stage.out)
+
+
+def _read_host(shell: Shell, stage: Stage, _: Any) -> None:
+    """Whoever is asked agrees; what else they would type is not known."""
+    prompt = text_of(stage.given.get("Prompt"))
+    if stage.given.get("AsSecureString"):
+        shell.write([opaque_types.made("SecureString", [])], stage.out)
+        return
+    if not prompt and stage.out is not None:
+        shell.write([Unknown("depends on the user's answer to Read-Host, which is unknown")], stage.out)
+        return
+    if stage.out is not None and not CONFIRMS.search(prompt):
+        why = needs_edit(
+            "Read-Host prompts the user, and the answer is unknown",
+            "replace the prompt with a parameter, and pass its value after '--'",
+        )
+        native.pass_over(shell, stage.call.text, why, stage.call.line)
+        shell.write([""], stage.out)
+        return
+    if stage.out is not None:
+        shell.guess = f"the user answers 'Y' to Read-Host on {stage.call.location}"
+    shell.write(["Y"], stage.out)
+    if stage.out is not None:
+        entry = Entry(Status.ASSUMED, stage.call.location, stage.call.text, "the user answers 'Y'")
+        shell.frames.append(Then("nothing", [], Note(entry)))
+
+
+CMDLETS = (
+    cmdlet("Write-Output", "InputObject", "NoEnumerate", "InputObject"),
+    cmdlet("Write-Host"),
+    cmdlet(
+        "Write-Error", "Message Exception ErrorRecord Category ErrorId TargetObject RecommendedAction", "", "Message"
+    ),
+    cmdlet("Start-Sleep", "Seconds Milliseconds Duration", "", "Seconds"),
+    cmdlet("Get-Date", "Date Format UFormat DisplayHint", "", "Date"),
+    cmdlet("New-TimeSpan", "Start End Days Hours Minutes Seconds", "", "Start End"),
+    cmdlet("Get-Random", "InputObject Maximum Minimum SetSeed", "", "Maximum"),
+    cmdlet("Read-Host", "Prompt", "AsSecureString MaskInput", "Prompt"),
+)
+BEGIN: dict[str, Callable[[Shell, Stage], None]] = {"Write-Output": _begin_output, "Write-Host": _begin_host}
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+    "Write-Output": _write_output,
+    "Write-Host": _write_host,
+    "Write-Error": _write_error,
+    "Write-Warning": _write_warning,
+    **dict.fromkeys(("Write-Verbose", "Write-Debug", "Write-Information"), _merge),
+    "Start-Sleep": _sleep,
+    "Get-Date": _date,
+    "New-TimeSpan": _new_span,
+    "Get-Random": _random,
+    "Read-Host": _read_host,
+}
+THEN: dict[str, Callable[..., None]] = {"date": _date_then, "now": _now_then, "span": _span_then}

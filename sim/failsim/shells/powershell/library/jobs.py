@@ -1,0 +1,77 @@
+"""What runs beside a script: `Start-Job`, `Invoke-Command -AsJob`, `Start-Process` without `-Wait`.
+
+Here a job runs to its end before the script goes on. Its commands carry its number, and `shells.script_checks` says where
+that order is one of several.
+
+Sources:  about_Jobs, the pages of the cmdlets.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from msgspec.structs import replace
+
+from failsim.shells.powershell.runtime.binding import arguments, cmdlet
+from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import NOTHING, Array, Thing, Unknown, each, text_of
+from failsim.shells.protocol import Enter
+
+JOB = "System.Management.Automation.PSRemotingJob"
+
+
+def begin(shell: Shell, stage: Stage, *, listed: bool = True) -> Array:
+    """What is put on the frames next is a job; answers where it writes. `listed`: the script gets an object for it."""
+    number, output = len(shell.jobs) + 1, Array()
+    name = text_of(stage.given.get("Name") or stage.given.get("JobName") or f"Job{number}")
+    job = Thing(JOB, (("Name", name), ("Id", number), ("State", "Completed"), ("*output", output)), name)
+    job.put("*listed", listed)
+    shell.jobs.append(job)
+    shell.write([job] if listed else [], stage.out)
+    shell.frames.append(Then("job", [number]))
+    return output
+
+
+def marked(shell: Shell, asked: Enter) -> Enter:
+    """A command with the job that types it, and those that were waited for."""
+    number = next((frame.given[0] for frame in shell.frames if type(frame) is Then and frame.name == "job"), 0)
+    awaited = tuple(job.get("Id") for job in shell.jobs if job.get("*awaited"))
+    return replace(asked, job=number or asked.job, awaited=awaited)
+
+
+def _meant(shell: Shell, stage: Stage, item: Any) -> list[Thing]:
+    """The jobs that are given, or named."""
+    given = next((stage.given[name] for name in ("Job", "Id", "Name") if name in stage.given), "*")
+    named = {text_of(one).lower() for one in each(given if item is NOTHING else item)}
+    return [job for job in shell.jobs if job.get("*listed") and named & {"*", text_of(job).lower(), str(job.get("Id"))}]
+
+
+def _of_job(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Receive-Job` hands on what a job has written, the others the job."""
+    found: list[Any] = []
+    waits = (stage.does == "Wait-Job" or stage.given.get("Wait")) and not {"Any", "Timeout"} & stage.given.keys()
+    meant = _meant(shell, stage, item)
+    for job in meant:
+        job.put("*awaited", bool(waits or job.get("*awaited")))
+        found += job.get("*output") if stage.does == "Receive-Job" else [job]
+        if stage.does == "Receive-Job" and not stage.given.get("Keep"):
+            job.get("*output").clear()
+        job.put("*listed", not stage.given.get("AutoRemoveJob"))
+    known = meant and "State" not in stage.given
+    shell.write(found if known else [Unknown("depends on a background job whose state is unknown")], stage.out)
+
+
+def _remove(shell: Shell, stage: Stage, item: Any) -> None:
+    given = [one for _, _, value, _ in arguments(shell, stage.call) for one in each(value) if one is not None]
+    for job in _meant(shell, stage, Array(given) if item is NOTHING else item):
+        job.put("*listed", False)
+
+
+CMDLETS = (
+    cmdlet("Get-Job", "Id Name State", "", "Id"),
+    cmdlet("Receive-Job", "Job Id Name", "Keep Wait AutoRemoveJob", "Job", "Job"),
+    cmdlet("Wait-Job", "Job Id Name Timeout State", "Any Force", "Job", "Job"),
+)
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {one.name: _of_job for one in CMDLETS} | {"Remove-Job": _remove}

@@ -1,0 +1,271 @@
+"""What is no cmdlet: the programs that PowerShell starts, and commands that are not modelled.
+
+A program gets one line of text, in which what has blanks stands in quotes; what it prints comes back line by line.
+
+Sources:  about_Parsing, about_Redirection, about_Automatic_Variables ($LASTEXITCODE); recorded answers of the shell.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from failsim.commands import side_effects
+from failsim.commands.arguments import CommandError, Word, split
+from failsim.commands.parse import PROGRAMS, program, tool_of
+from failsim.commands.requests import (
+    CANCELLED,
+    QUORUM,
+    UNANSWERED,
+    Command,
+    CompareKeys,
+    ImportFile,
+    Nothing,
+    OnCluster,
+    QueryKey,
+    RestoreKey,
+)
+from failsim.scenario.unsupported import explained
+from failsim.shells.powershell.library import files, jobs, output
+from failsim.shells.powershell.runtime.binding import arguments, bind, cmdlet
+from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import NOTHING, Thing, Unclear, Unknown, convert, each, text_of
+from failsim.shells.protocol import Enter, PassOver
+from failsim.shells.reasons import Reason, needs_edit, prefixed, rejected
+
+_CMDLET = re.compile(r"(?:\w+\\)?[A-Za-z]+-\w+")
+"""How a cmdlet or a function is called, and hardly a program."""
+
+_FOUND = (Nothing, QueryKey, CompareKeys, OnCluster)
+"""What depends on more than a scenario lists: cmd.exe's machine knows how."""
+
+
+def begin(shell: Shell, stage: Stage, name: str, piped: bool) -> None:
+    """Put the line together that the program gets. Raises Trouble for what is no program."""
+    words = [name]
+    unknown: Unknown | None = None
+    doubtful: dict[int, Unknown] = {}
+    for kind, typed, value, written in arguments(shell, stage.call):
+        if (held := next((each_one for each_one in each(value) if type(each_one) is Unknown), None)) is not None:
+            unknown, value = held, held.begins
+            doubtful[len(words)] = held
+        match kind:
+            case "value":
+                words += [written] if written is not None else [text_of(item) for item in each(value)]
+            case "parameter":
+                words.append(f"-{typed}")
+            case "named":
+                words.append(f"-{typed}:{written if written is not None else text_of(value)}")
+            case _:
+                words += [word.text for word in split(typed)]
+    known = [doubtful.get(place, word) for place, word in enumerate(words)]
+    stage.given = {"Words": words, "Known": known, "Unknown": unknown, "Reads": piped}
+
+
+def take(shell: Shell, stage: Stage, item: Any) -> None:
+    """A program runs once: by itself, or when all that it reads has come."""
+    if item is NOTHING:
+        _begin(shell, stage)
+    else:
+        stage.kept.append(output.shown(item))
+
+
+def finish(shell: Shell, stage: Stage) -> None:
+    """Nothing more comes through the pipe."""
+    _begin(shell, stage)
+
+
+def _begin(shell: Shell, stage: Stage) -> None:
+    words, unknown = stage.given["Words"], stage.given["Unknown"]
+    if unknown is None or not alters(shell, stage.given["Known"], piped=stage.given["Reads"]):
+        run(shell, stage, words)
+        return
+    shell.status = 0
+    pass_over(shell, stage.call.text, prefixed("its effect", unknown.why), stage.call.line)
+    shell.write([unknown], stage.out)
+
+
+def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
+    """Start a program with these words."""
+    words = [Word(word, 0, bare=" " not in word) for word in given]
+    line = " ".join(_quoted(word) for word in given)
+    tool = tool_of(words[0])
+    names = shell.surroundings.names
+    command: Command | None = None
+    if tool in PROGRAMS:
+        try:
+            command = program(line, words, names, files.readers(shell), answered=answers(shell, stage))
+        except CommandError as error:
+            if not side_effects.is_query(tool, given[1:]):
+                shell.status = 1
+                shell.fault()
+                pass_over(shell, line, prefixed("cannot analyze this command:", rejected(error)), stage.call.line)
+                return
+    if command is not None and not isinstance(command.request, _FOUND):
+        _enter(shell, stage, command)
+    elif tool not in PROGRAMS and _CMDLET.fullmatch(given[0]):
+        if alters(shell, stage.given.get("Known", given), piped=bool(stage.given.get("Reads"))):
+            why = Reason(*explained(given[0], f"the command {given[0]} is not supported"))
+            pass_over(shell, line, why, stage.call.line)
+        else:
+            shell.prove()
+        shell.write([found_by(given[0])], stage.out)
+    else:
+        from failsim.shells.powershell.library import cmd_bridge  # noqa: PLC0415 - only where a script starts other programs
+
+        cmd_bridge.start(shell, stage, line)
+
+
+def answers(shell: Shell, stage: Stage) -> bool:
+    """Whether somebody says yes to what a program asks: who runs the script, but nobody on another machine."""
+    if not stage.kept:
+        return shell.node is None
+    return type(stage.kept[0]) is not Unknown and text_of(stage.kept[0]).lower().startswith("y")
+
+
+def found_by(name: str) -> Unknown:
+    """What a command finds or says that is not simulated."""
+    return Unknown(f"depends on the result of {name}, which is unknown")
+
+
+def alters(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool:
+    """Whether a program may change a registry, a service or the cluster; of a word that is Unknown, any may stand."""
+    texts = [word.begins if type(word) is Unknown else text_of(word) for word in words]
+    tool = tool_of(Word(texts[0], 0))
+    if tool not in PROGRAMS:
+        known = [None if type(word) is Unknown else text for word, text in zip(words[1:], texts[1:], strict=True)]
+        return not side_effects.is_harmless(texts[0], known, piped=piped, declared=shell.surroundings.inputs.harmless)
+    parts = [Word(text or "0", 0, bare=" " not in text) for text in texts]
+    try:
+        command = program(" ".join(texts), parts, shell.surroundings.names, files.readers(shell), answered=False)
+    except CommandError:
+        return True
+    return not side_effects.only_reads(command)
+
+
+def _start(shell: Shell, stage: Stage, _: Any) -> None:
+    """`Start-Process FILE ARGUMENTS`: what it says goes nowhere; `-PassThru` hands on how it has ended."""
+    given = stage.given
+    if text_of(given.get("Verb", "open")).lower() not in ("open", "runas", "runasuser"):
+        raise Unclear(Unknown("depends on the -Verb value passed to Start-Process, which is not supported"))
+    texts = [text_of(word) for word in each(given["ArgumentList"])] if given.get("ArgumentList") is not None else []
+    words = [text_of(given.get("FilePath")), *(word.text for text in texts for word in split(text))]
+    shell.frames.append(Then("status", [shell.status]))
+    for name in sorted(given.keys() & {"RedirectStandardOutput", "RedirectStandardError"}):
+        files.keep(shell, given[name])
+    if given.get("PassThru"):
+        shell.frames.append(Then("started", [stage]))
+    if not given.get("Wait"):
+        jobs.begin(shell, stage, listed=False)
+    shell.frames.append(Then("program", [Stage(stage.call, None), words]))
+
+
+def _started_then(shell: Shell, stage: Stage) -> None:
+    said = (("ExitCode", shell.status), ("HasExited", True), ("Id", 4711))
+    shell.write([Thing("System.Diagnostics.Process", said)], stage.out)
+
+
+def _configure(shell: Shell, stage: Stage, _: Any) -> None:
+    """`Start-DscConfiguration`: each node sets what a configuration says, now and perhaps again later."""
+    fix = "make the change with 'Invoke-Command NODE { Set-ItemProperty ... }' instead"
+    pass_over(shell, stage.call.text, needs_edit("DSC configurations are not analyzed", fix), stage.call.line)
+
+
+CMDLETS = (
+    cmdlet(
+        "Start-Process",
+        "FilePath ArgumentList Credential Verb WindowStyle WorkingDirectory RedirectStandardOutput "
+        "RedirectStandardError",
+        "Wait PassThru NoNewWindow LoadUserProfile",
+        "FilePath ArgumentList",
+    ),
+    cmdlet(
+        "Start-DscConfiguration", "Path ComputerName CimSession Credential JobName", "Wait Force UseExisting", "Path"
+    ),
+)
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+    "Start-Process": _start,
+    "Start-DscConfiguration": _configure,
+}
+
+
+def _quoted(word: str) -> str:
+    return f'"{word}"' if not word or (any(char in " \t" for char in word) and not word.startswith('"')) else word
+
+
+def _enter(shell: Shell, stage: Stage, command: Command) -> None:
+    node = shell.node
+    if isinstance(command.request, ImportFile | RestoreKey) and not command.request.file.upper().startswith(QUORUM):
+        missing = shell.surroundings.missing(command.request.file, shell.disks, shell.here)
+        if missing:
+            shell.status = 1
+            shell.fault()
+            pass_over(shell, command.text, missing, stage.call.line)
+            return
+    label = f"line {stage.call.line}" + (f" on {node}" if node else "")
+    shell.frames.append(Then("returned", [stage], Enter(command, label, node)))
+
+
+def _returned_then(shell: Shell, stage: Stage) -> None:
+    """A program has returned."""
+    answer = shell.answer
+    assert answer is not None
+    shell.status = answer.status
+    if answer.output == CANCELLED:
+        pass_over(shell, stage.call.text, UNANSWERED, stage.call.line)
+    if answer.status:
+        shell.fault()
+        failed(shell, stage)
+    shell.write(answer.output.splitlines(), stage.out)
+
+
+_REDIRECTS_ERRORS = re.compile(r"\b(?:reg|net)(?:\.exe)?\s.*\s[2*]>", re.IGNORECASE | re.DOTALL)
+
+
+def failed(shell: Shell, stage: Stage) -> None:
+    """A program has failed: before 7.2 its redirected errors are PowerShell's own (about_Preference_Variables)."""
+    if _REDIRECTS_ERRORS.search(stage.call.text) and shell.preference() == "stop":
+        why = needs_edit(
+            "in Windows PowerShell, redirected error output stops the script when $ErrorActionPreference is 'Stop'",
+            "remove the '2>' redirection",
+        )
+        shell.pass_over(stage.call.line, stage.call.text, why)
+
+
+def pass_over(shell: Shell, text: str, why: str, line: int | None = None) -> None:
+    """Say that something is not followed which could change a registry, a service or the cluster."""
+    shell.frames.append(Then("nothing", [], PassOver(shell.line() if line is None else line, text, why)))
+
+
+_GET_CONTENT = cmdlet("Get-Content", "Path LiteralPath Encoding TotalCount|First|Head Tail|Last", "Raw Force", "Path")
+
+
+def content(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Get-Content servers.txt`, of a file beside the script."""
+    given = bind(shell, stage.call, _GET_CONTENT)
+    if "*" in given:
+        raise Unclear(given["*"])
+    for name in each(given.get("Path", given.get("LiteralPath", None if item is NOTHING else item))):
+        text = files.read(shell, stage, text_of(name))
+        lines = [] if text is None else [text] if given.get("Raw") or type(text) is Unknown else text.splitlines()
+        if "Tail" in given:
+            lines = lines[max(0, len(lines) - convert("int", given["Tail"])) :]
+        stage.kept += lines[: convert("int", given["TotalCount"])] if "TotalCount" in given else lines
+    lines, stage.kept = stage.kept, []
+    shell.write(lines, stage.out)
+
+
+def _inner_then(shell: Shell, *given: Any) -> None:
+    from failsim.shells.powershell.library import cmd_bridge  # noqa: PLC0415 - as above
+
+    cmd_bridge.go_on(shell, *given)
+
+
+THEN: dict[str, Callable[..., None]] = {
+    "returned": _returned_then,
+    "program": run,
+    "started": _started_then,
+    "inner": _inner_then,
+}

@@ -1,0 +1,78 @@
+"""Objects as the text that a screen would show of them: `Out-String`, `Format-Table | ...`, what a program reads.
+
+Which properties a table has, and how wide, is not modelled: a script that decides by such a text is not decided.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from failsim.shells.powershell.library import files
+from failsim.shells.powershell.runtime.binding import arguments
+from failsim.shells.powershell.runtime.frames import Stage
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import NOTHING, Table, Thing, Unknown, collected, each, text_of
+from failsim.shells.reasons import Reason
+
+_LAYOUT = Reason(
+    "depends on how PowerShell formats an object as text, which is not simulated",
+    "test a property of the object, such as .State, instead of its text",
+)
+
+
+def shown(item: Any) -> Any:
+    """The text of an object on the screen, or Unknown."""
+    if isinstance(item, Table) or (isinstance(item, Thing) and not item.kind.endswith(("MatchInfo", "ErrorRecord"))):
+        return Unknown(_LAYOUT)
+    return item if type(item) is Unknown else text_of(item)
+
+
+def _given(shell: Shell, stage: Stage, name: str) -> list[Any]:
+    """The value of a parameter, in a list; empty if it is not given. An empty name means the first position."""
+    given = [*arguments(shell, stage.call), ("", "", None, None)]
+    for at, (kind, typed, value, _) in enumerate(given):
+        if (typed and name.startswith(typed.lower())) or (not name and not at and kind == "value"):
+            return [given[at + 1][2] if kind == "parameter" else value]
+    return []
+
+
+def _keep(shell: Shell, stage: Stage, item: Any) -> None:
+    items = (
+        [item] if item is not NOTHING else [one for all_ in _given(shell, stage, "inputobject") for one in each(all_)]
+    )
+    stage.kept += items
+    shell.write(items if stage.does == "Tee-Object" else [], stage.out)
+
+
+def _grid(shell: Shell, stage: Stage) -> None:
+    if _given(shell, stage, "passthru") or _given(shell, stage, "outputmode"):
+        shell.write([Unknown("depends on the user's selection in Out-GridView, which is unknown")], stage.out)
+
+
+def _out_string(shell: Shell, stage: Stage) -> None:
+    lines = [shown(item) for item in stage.kept if item is not None]
+    unknown = [line for line in lines if type(line) is Unknown]
+    streams = any(name.lower().startswith("s") for _, name, _, _ in arguments(shell, stage.call))
+    shell.write(unknown[:1] or (lines if streams else ["".join(f"{line}\r\n" for line in lines)]), stage.out)
+
+
+def _format(shell: Shell, stage: Stage) -> None:
+    shell.write([shown(item) for item in stage.kept], stage.out)
+
+
+def _tee(shell: Shell, stage: Stage) -> None:
+    for name in _given(shell, stage, "variable"):
+        shell.assign(text_of(name), collected(stage.kept))
+    for path in (one for name in ("", "filepath", "literalpath") for one in _given(shell, stage, name)):
+        if type(path) is not Unknown:
+            files.keep(shell, path)
+
+
+FINISH: dict[str, Callable[[Shell, Stage], None]] = {
+    **dict.fromkeys(("Format-Table", "Format-List", "Format-Wide", "Format-Custom"), _format),
+    "Out-String": _out_string,
+    "Tee-Object": _tee,
+    "Out-GridView": _grid,
+}
+TAKE = dict.fromkeys(FINISH, _keep)

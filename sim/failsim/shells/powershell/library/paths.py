@@ -1,0 +1,289 @@
+"""Paths: which key one names, and the cmdlets that put paths together or go to them.
+
+Sources:  about_Registry_Provider, about_Path_Syntax, about_Locations.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+from msgspec.structs import replace
+
+from failsim.commands.requests import Command, Listing, QueryKey, Target
+from failsim.commands.requests import Shell as Tool
+from failsim.registry import KeyPath, physical
+from failsim.registry.placeholders import NOT_COLLECTED
+from failsim.shells import protocol
+from failsim.shells.environment import OTHER_PROVIDER, Surroundings
+from failsim.shells.powershell.library.requests import look
+from failsim.shells.powershell.library.wildcards import is_pattern, query
+from failsim.shells.powershell.runtime.binding import cmdlet
+from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import NOTHING, Assumed, Thing, Trouble, Unclear, Unknown, each, text_of
+from failsim.shells.protocol import Look
+from failsim.shells.windows_defaults import FOLDER
+
+NOT_FOUND = "System.Management.Automation.ItemNotFoundException"
+ABSOLUTE = re.compile(r"[^\\]*:|[\w.]+\\\w+::|\\\\")
+
+_OTHERS = ("hkcu", "hkey_current_user", "hkcr", "hkey_classes_root", "hku", "hkey_users", "hkcc", "hkey_current_config")
+
+
+# --- paths --------------------------------------------------------------------------------------------------
+
+
+def key_of(shell: Shell, path: Any) -> KeyPath | None:
+    """The key below HKEY_LOCAL_MACHINE that a path names; None: it names a file, or another root."""
+    if isinstance(path, Thing):
+        path = path.get("PSPath") or path.get("Name")
+    text = text_of(path).replace("/", "\\").strip()
+    for prefix in ("microsoft.powershell.core\\registry::", "registry::"):
+        if text.lower().startswith(prefix):
+            text = text[len(prefix) :]
+            if not text.lower().startswith(("hkey_local_machine", "hklm")):
+                return None
+            return below(text.partition("\\")[2])
+    head, _, rest = text.partition("\\")
+    if head.lower().startswith("hklm:"):
+        return below("\\".join(part for part in (head[5:], rest) if part))
+    drive, colon, _ = head.partition(":")
+    if colon and drive.lower() in shell.process.drives:
+        return below(f"{shell.process.drives[drive.lower()]}\\{text.partition(':')[2]}")
+    if ":" in head or text.startswith("\\\\"):
+        return None
+    if shell.process.location[-1] == text:
+        return None
+    here = key_of(shell, shell.process.location[-1])
+    if here is None or text in (".", ""):
+        return here
+    return below(f"{here}\\{text.removeprefix('.' + chr(92))}")
+
+
+def below(text: str) -> KeyPath:
+    names: list[str] = []
+    for name in text.split("\\"):
+        if name == ".." and names:
+            names.pop()
+        elif name not in ("", ".", ".."):
+            names.append(name)
+    return KeyPath(tuple(names))
+
+
+def is_other_root(path: Any) -> bool:
+    """Whether a path names what every user, not the machine, has."""
+    text = text_of(path).lower().removeprefix("microsoft.powershell.core\\").removeprefix("registry::")
+    return text.startswith(_OTHERS)
+
+
+def target(key: KeyPath, node: str | None = None) -> Target:
+    return Target(physical(key), node)
+
+
+def absent(shell: Shell, key: KeyPath, node: str | None = None) -> Any:
+    """Whether a key is there that no registry here has: False, or Unknown where no scenario says it."""
+    found = shell.surroundings.has_key(key, node or shell.here)
+    if found is None:
+        return Unknown(hidden(shell, key, node=node).why, among=(False, True), about=str(key).lower())
+    return found
+
+
+def is_placeholder_key(shell: Shell, found: protocol.Thing, node: str | None = None) -> bool:
+    """Whether the real node may lack a key that the simulated one has."""
+    key, values = KeyPath.parse(found.properties["Path"]), found.properties["Values"].values()
+    return all(value.plain() == NOT_COLLECTED for value in values) and around(shell, node).described().may_lack(key)
+
+
+def hidden(shell: Shell, key: KeyPath, name: str = "", node: str | None = None) -> Unknown:
+    """What the scenario does not describe of a key, or a value in it that the scenario does not list."""
+    return Unknown(around(shell, node).described().reason(physical(key), name))
+
+
+def around(shell: Shell, node: str | None = None) -> Surroundings:
+    """The surroundings on a node; by default, where commands run now."""
+    return replace(shell.surroundings, node=node or shell.here)
+
+
+def not_modelled(path: str) -> Unknown:
+    """The contents of a drive such as `Cert:`."""
+    return Unknown(f"depends on {path}, which is on a PowerShell drive that is not simulated")
+
+
+def peek(shell: Shell, at: Target, then: str, given: list[Any]) -> None:
+    """Look at a key without taking simulated time, and go on with the answer."""
+    command = Command("", Tool.POWERSHELL, QueryKey(at, listing=Listing.VALUES))
+    shell.frames.append(Then(then, given, Look(command, shell.node, instant=True)))
+
+
+def paths_of(stage: Stage, item: Any) -> list[Any]:
+    """The paths that a cmdlet is given, or that come through the pipe."""
+    given = stage.given.get("LiteralPath", stage.given.get("Path"))
+    if given is None and ("LiteralPath" in stage.given or "Path" in stage.given):
+        text = "Cannot bind argument to parameter 'Path' because it is null."
+        raise Trouble("NullPath", text, "System.Management.Automation.ParameterBindingValidationException")
+    if given is not None:
+        return each(given)
+    if isinstance(item, Thing) and item.has("Path") and not item.has("PSPath"):
+        return each(item.get("Path"))  # bound by property name
+    return [] if item is NOTHING else [item]
+
+
+# --- places -------------------------------------------------------------------------------------------------
+
+
+def _join_path(shell: Shell, stage: Stage, item: Any) -> None:
+    parts = [
+        text_of(part) for part in (stage.given.get("ChildPath"), *each(stage.given.get("AdditionalChildPath") or []))
+    ]
+    for path in paths_of(stage, item):
+        joined = text_of(path)
+        for part in parts:
+            joined = f"{joined.rstrip(chr(92))}\\{part.lstrip(chr(92))}"
+        shell.write([joined], stage.out)
+
+
+def _split_path(shell: Shell, stage: Stage, item: Any) -> None:
+    for path in paths_of(stage, item):
+        parent, _, leaf = text_of(path).rstrip("\\").rpartition("\\")
+        if stage.given.get("Qualifier"):
+            shell.write([text_of(path).partition("\\")[0]], stage.out)
+        elif stage.given.get("NoQualifier"):
+            shell.write(["\\" + text_of(path).partition("\\")[2]], stage.out)
+        else:
+            shell.write([leaf if stage.given.get("Leaf") else parent], stage.out)
+
+
+MOVES = ("Set-Location", "Push-Location", "Pop-Location")
+
+
+def in_registry(shell: Shell) -> bool:
+    """Whether the current location, or one on a stack, is a key."""
+    process = shell.process
+    places = (*process.location, *(place for stack in process.stacks.values() for place in stack))
+    return any(place.startswith("HKLM:") for place in places)
+
+
+def forget_location(shell: Shell, why: str) -> None:
+    """A change of location was not followed, so relative paths are unknown until the script names a full path."""
+    process, unknown = shell.process, Assumed(FOLDER, why)
+    process.location = [unknown] * len(process.location)
+    process.stacks = {name: (unknown,) * len(stack) for name, stack in process.stacks.items()}
+
+
+def _move(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Set-Location` and `Push-Location` look at a key before they go there. Raises Unclear."""
+    paths = paths_of(stage, item)
+    key = key_of(shell, paths[0]) if paths else None
+    if key is None:
+        _location(shell, stage, item)
+    elif is_pattern(stage, paths[0], key):
+        raise Unclear(Unknown(f"depends on a wildcard in {stage.does}, which is not supported"))
+    else:
+        peek(shell, target(key), "move", [stage, item, key])
+
+
+def _move_then(shell: Shell, stage: Stage, item: Any, key: KeyPath) -> None:
+    if shell.answer is not None and shell.answer.error == protocol.NOT_THERE and absent(shell, key) is False:
+        shell.complain(no_path(key), stage.action)
+    else:
+        _location(shell, stage, item)
+
+
+def no_path(key: KeyPath) -> Trouble:
+    """The error for a key that does not exist."""
+    return Trouble("PathNotFound", f"Cannot find path 'HKLM:\\{key}' because it does not exist.", NOT_FOUND)
+
+
+def _location(shell: Shell, stage: Stage, item: Any) -> None:
+    paths, process = paths_of(stage, item), shell.process
+    name = text_of(stage.given.get("StackName", process.stack)).lower()
+    saved = process.stacks.get(name, ())
+    match stage.does:
+        case "Pop-Location" | "Set-Location" if name and not saved and "StackName" in stage.given:
+            raise Trouble("Argument", f"Cannot find location stack '{name}'.", "System.ArgumentException")
+        case "Set-Location" if "StackName" in stage.given:
+            process.stack = name
+        case "Pop-Location" if name:
+            saved = saved or (process.location[-1],)
+            process.location[-1], process.stacks = saved[-1], {**process.stacks, name: saved[:-1]}
+        case "Push-Location" if name:
+            process.stacks = {**process.stacks, name: (*saved, process.location[-1])}
+            process.location[-1] = _whole_path(shell, paths[0]) if paths else process.location[-1]
+        case "Get-Location":
+            shell.write([path_info(shell.process.location[-1])], stage.out)
+        case "Pop-Location":
+            if len(shell.process.location) > 1:
+                shell.process.location.pop()
+        case "Push-Location":
+            shell.process.location.append(_whole_path(shell, paths[0]) if paths else shell.process.location[-1])
+        case _:
+            shell.process.location[-1] = _whole_path(shell, paths[0]) if paths else shell.process.location[-1]
+    if stage.given.get("PassThru"):
+        shell.write([path_info(shell.process.location[-1])], stage.out)
+
+
+def _whole_path(shell: Shell, path: Any) -> str:
+    key, here = key_of(shell, path), shell.process.location[-1]
+    if type(here) is Assumed and not ABSOLUTE.match(text_of(path)):
+        return here
+    return text_of(path) if key is None else f"HKLM:\\{key}"
+
+
+def _resolve_path(shell: Shell, stage: Stage, item: Any) -> None:
+    for path in reversed(paths_of(stage, item)):
+        key = key_of(shell, path)
+        if key is not None and is_pattern(stage, path, key):
+            look(shell, query(key), "wildcard", [stage, key, "resolved"])
+            continue
+        if key is not None:
+            peek(shell, target(key), "resolved", [stage, key, None])
+            continue
+        text = text_of(path)
+        found = not_modelled(text) if OTHER_PROVIDER.match(text) else path_info(text)
+        shell.frames.append(Then("write", [[found], stage.out]))
+
+
+def path_info(path: str) -> Thing:
+    """A path as `Resolve-Path` and `Get-Location` hand it on."""
+    return Thing("PathInfo", (("Path", path), ("ProviderPath", path)), path)
+
+
+def _drive(shell: Shell, stage: Stage, item: Any) -> None:
+    """`New-PSDrive App -PSProvider Registry -Root HKLM:\\SOFTWARE\\App`: paths may begin with `App:` from then on."""
+    for name in each(stage.given.get("Name", None if item is NOTHING else item)):
+        share = text_of(stage.given.get("Root"))
+        bare = ":" not in share and text_of(stage.given.get("PSProvider")).lower().endswith("registry")
+        root = None if stage.does == "Remove-PSDrive" else key_of(shell, f"Registry::{share}" if bare else share)
+        drives = {known: key for known, key in shell.process.drives.items() if known != text_of(name).lower()}
+        if root is None and share.startswith("\\\\"):
+            shell.disks = shell.disks.connected(f"{text_of(name)}:", share, shell.here)
+        shell.process.drives = drives if root is None else {**drives, text_of(name).lower(): str(root)}
+        if stage.does == "New-PSDrive":
+            shell.write(
+                [Thing("PSDriveInfo", (("Name", name), ("Root", stage.given.get("Root"))), text_of(name))], stage.out
+            )
+
+
+CMDLETS = (
+    cmdlet("New-PSDrive", "Name PSProvider Root Description Scope Credential", "Persist", "Name PSProvider Root"),
+    cmdlet("Remove-PSDrive", "Name PSProvider Scope LiteralName", "Force", "Name"),
+    cmdlet("Join-Path", "Path ChildPath AdditionalChildPath", "", "Path ChildPath AdditionalChildPath"),
+    cmdlet("Split-Path", "Path LiteralPath", "Leaf Parent Qualifier NoQualifier", "Path"),
+    cmdlet("Resolve-Path", "Path LiteralPath", "", "Path"),
+    cmdlet("Convert-Path", "Path LiteralPath", "", "Path"),
+    cmdlet("Set-Location", "Path LiteralPath StackName", "PassThru", "Path"),
+    cmdlet("Push-Location", "Path LiteralPath StackName", "PassThru", "Path"),
+    cmdlet("Pop-Location", "StackName", "PassThru"),
+    cmdlet("Get-Location"),
+)
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+    "Join-Path": _join_path,
+    "Split-Path": _split_path,
+    **dict.fromkeys(("New-PSDrive", "Remove-PSDrive"), _drive),
+    **dict.fromkeys(("Resolve-Path", "Convert-Path"), _resolve_path),
+    **dict.fromkeys(("Set-Location", "Push-Location"), _move),
+    **dict.fromkeys(("Pop-Location", "Get-Location"), _location),
+}
+THEN: dict[str, Callable[..., None]] = {"move": _move_then}

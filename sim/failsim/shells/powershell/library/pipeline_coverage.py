@@ -1,0 +1,92 @@
+"""Records the evidence for the commands of a pipeline.
+
+A cmdlet that can change something must prove, for each object that it takes, that it was modelled: it enters a command,
+reports that it cannot be followed, runs its script block, or finds that its target is harmless. See `Shell.prove`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from failsim.shells.powershell.library import side_effects
+from failsim.shells.powershell.library.requests import NO_TARGET
+from failsim.shells.powershell.runtime.binding import arguments
+from failsim.shells.powershell.runtime.compiler import Code
+from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import Block, Table, each
+from failsim.shells.reasons import DESCRIBE_INPUT, Reason
+
+NO_INPUT = Reason("the command received no pipeline input", DESCRIBE_INPUT)
+_RUNS_EACH_BLOCK = ("ForEach-Object", "Where-Object", *side_effects.RUNS_BLOCKS)
+
+
+def begin(shell: Shell, stage: Stage) -> None:
+    """A command begins. It is expected to run the script blocks that it is given; a function only its own body."""
+    stage.waiting = _blocks(shell, stage)
+
+
+def _blocks(shell: Shell, stage: Stage) -> tuple[Code, ...]:
+    values = (one for _, _, value, _ in arguments(shell, stage.call) for one in each(value))
+    # A hashtable may be a calculated property, as in `Format-Table @{ Expression = { ... } }`.
+    inner = (
+        one for value in values for one in ([v for _, v in value.pairs()] if isinstance(value, Table) else [value])
+    )
+    return tuple(value.code for value in inner if isinstance(value, Block))
+
+
+def expect_proof(shell: Shell, stage: Stage) -> None:
+    """The command is about to act. Whatever is put on the frames next has to prove that it was modelled."""
+    stage.proved, stage.harmless, stage.failed = False, False, ""
+    shell.frames.append(Then("settle", [stage]))
+
+
+def _settle(shell: Shell, stage: Stage) -> None:
+    evidence, point = shell.evidence[stage.call.source], stage.call.point
+    if stage.harmless or (stage.proved and not stage.failed):
+        evidence.execute(point)
+    elif stage.failed:
+        why = Reason(f"the command fails: {stage.failed}", DESCRIBE_INPUT)
+        evidence.miss(point, why)
+        miss_blocks(shell, stage, _blocks(shell, stage), why)
+    elif stage.given.get("WhatIf"):
+        evidence.skip(point, "-WhatIf is in effect")
+    else:
+        evidence.miss(point, NO_TARGET)
+
+
+def miss_blocks(shell: Shell, stage: Stage, codes: tuple[Code, ...], why: str) -> None:
+    """A command does not run these script blocks."""
+    for code in codes:
+        shell.evidence_of(code.whole.source).miss(code.whole.points, why)
+    stage.waiting = ()
+
+
+def finish(shell: Shell, stage: Stage) -> None:
+    """No more objects come. The command is accounted for after whatever is put on the frames next."""
+    shell.frames.append(Then("finished", [stage]))
+
+
+def _finished(shell: Shell, stage: Stage) -> None:
+    evidence, point = shell.evidence[stage.call.source], stage.call.point
+    if stage.where is not None:
+        process = stage.where.named.get("process")
+        if not stage.took and process is not None:
+            evidence.miss(point, NO_INPUT)
+            miss_blocks(shell, stage, (process,), NO_INPUT)
+        elif stage.waiting:
+            evidence.miss(point, "failsim did not run the function")
+    elif stage.does != "program" and not stage.took:
+        evidence.miss(point, NO_INPUT)
+        miss_blocks(shell, stage, stage.waiting, NO_INPUT)
+    else:
+        if stage.does != "program" and not side_effects.must_prove(stage.does):
+            evidence.execute(point)
+        for code in stage.waiting:
+            owner = shell.evidence_of(code.whole.source)
+            owner.miss(code.whole.points & owner.suspects, "it is in a script block that failsim did not run")
+            if stage.does in _RUNS_EACH_BLOCK and stage.call.location not in shell.passed_over:
+                owner.owed |= owner.source.inventory.owned[code.body]
+
+
+THEN: dict[str, Callable[..., None]] = {"settle": _settle, "finished": _finished}

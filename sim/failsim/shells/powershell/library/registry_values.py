@@ -1,0 +1,217 @@
+"""Registry data as PowerShell has it, and how its values become data of a type.
+
+Sources:  about_Registry_Provider, fact 184 (which type a value gets); recorded answers of the shell.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from failsim.commands.cmdlets import TYPES
+from failsim.registry import KeyPath, Type, Value
+from failsim.registry.placeholders import is_placeholder
+from failsim.shells import protocol
+from failsim.shells.environment import Surroundings
+from failsim.shells.known_keys import HIDDEN_DATA
+from failsim.shells.powershell.runtime import members, operators
+from failsim.shells.powershell.runtime.frames import Stage
+from failsim.shells.powershell.runtime.values import (
+    CUSTOM,
+    Array,
+    Byte,
+    Int64,
+    Table,
+    Thing,
+    Trouble,
+    Unknown,
+    as_number,
+    convert,
+    each,
+    text_of,
+)
+from failsim.shells.reasons import Reason, remedy_of
+from failsim.shells.windows_defaults import ENVIRONMENT
+
+KINDS = {name.lower(): kind for name, kind in TYPES.items()}
+NAMES = {kind: name for name, kind in TYPES.items()}
+
+
+# --- what a key is ------------------------------------------------------------------------------------------
+
+
+def data(value: Value) -> Any:
+    """A registry value as PowerShell has it; a text with variables of the system has them filled in."""
+    if is_placeholder(value):
+        return Unknown(HIDDEN_DATA)
+    plain = value.plain()
+    match value.type:
+        case Type.DWORD:
+            assert isinstance(plain, int)
+            return plain - 2**32 if plain >= 2**31 else plain
+        case Type.QWORD:
+            assert isinstance(plain, int)
+            return Int64(plain - 2**64 if plain >= 2**63 else plain)
+        case Type.SZ:
+            return plain if isinstance(plain, str) else ""
+        case Type.EXPAND_SZ:
+            text = plain if isinstance(plain, str) else ""
+            for name, known in ENVIRONMENT.items():
+                for written in (f"%{name}%",):
+                    place = text.lower().find(written)
+                    if place >= 0:
+                        text = text[:place] + known + text[place + len(written) :]
+            return text
+        case Type.MULTI_SZ:
+            return Array(plain if isinstance(plain, list) else [], "string")
+    return Array((Byte(byte) for byte in value.data), "byte")
+
+
+def key_thing(found: protocol.Thing, around: Surroundings, node: str | None = None) -> Thing:
+    """A key as `Get-Item` hands it on."""
+    path = found.properties["Path"]
+    held = found.properties["Values"]
+    full = f"HKEY_LOCAL_MACHINE\\{path}" if path else "HKEY_LOCAL_MACHINE"
+    parent, _, name = full.rpartition("\\")
+    place = KeyPath.parse(path)
+    more = around.described().reason(place) if around.has_more(place) else ""
+
+    def all_of(what: Any) -> Any:
+        return Unknown(more) if more else what
+
+    properties = (
+        ("Name", full),
+        ("PSPath", f"Microsoft.PowerShell.Core\\Registry::{full}"),
+        ("PSParentPath", f"Microsoft.PowerShell.Core\\Registry::{parent}"),
+        ("PSChildName", name),
+        ("PSProvider", "Microsoft.PowerShell.Core\\Registry"),
+        ("Property", all_of(Array((each_name or "(default)" for each_name in held), "string"))),
+        ("SubKeyCount", all_of(len(found.properties["Keys"]))),
+        ("ValueCount", all_of(len(held))),
+        ("*values", Table((each_name, data(value)) for each_name, value in held.items())),
+        ("*kinds", Table((each_name, NAMES.get(value.type, "Unknown")) for each_name, value in held.items())),
+        ("*raw", Table((each_name, _unexpanded(value)) for each_name, value in held.items())),
+        ("*keys", all_of(Array(found.properties["Keys"], "string"))),
+        *([(members.MORE, Reason(path, remedy_of(more)))] if more else []),
+        (members.NODE, node),
+        ("Handle", Thing("Microsoft.Win32.SafeHandles.SafeRegistryHandle", ((members.NODE, node),), full)),
+    )
+    return Thing(members.KEY, properties, full)
+
+
+def _unexpanded(value: Value) -> Any:
+    """The data with its variables as they are written."""
+    plain = value.plain()
+    return plain if value.type == Type.EXPAND_SZ and plain is not None else data(value)
+
+
+def values_thing(found: protocol.Thing, around: Surroundings, names: list[str]) -> Thing | None:
+    """The values of a key as `Get-ItemProperty` hands them on; None: it has none of these names."""
+    held = found.properties["Values"]
+    wanted = [
+        (name or "(default)", value)
+        for name, value in held.items()
+        if not names or any(operators.wildcard(each_name).fullmatch(name or "(default)") for each_name in names)
+    ]
+    if names and not wanted:
+        return None
+    key = key_thing(found, around)
+    places = [(name, key.get(name)) for name in ("PSPath", "PSParentPath", "PSChildName")]
+    drive = [("PSDrive", "HKLM"), ("PSProvider", "Microsoft.PowerShell.Core\\Registry")]
+    more = [(members.MORE, Reason(text_of(key), remedy_of(key.get(members.MORE))))] if key.has(members.MORE) else []
+    return Thing(CUSTOM, [*((name, data(value)) for name, value in wanted), *places, *drive, *more])
+
+
+# --- data and types -----------------------------------------------------------------------------------------
+
+_TOO_BAD = "System.Management.Automation.PSInvalidCastException"
+
+
+def in_kind(value: Any, written: str | None, kind: int) -> Value | None:
+    """The value as data of this type; None: it cannot be."""
+    try:
+        match kind:
+            case Type.SZ:
+                return Value.sz(written if written is not None else text_of(value))
+            case Type.EXPAND_SZ:
+                return Value.expand_sz(written if written is not None else text_of(value))
+            case Type.MULTI_SZ:
+                texts = (
+                    [written]
+                    if written is not None
+                    else []
+                    if value is None
+                    else [text_of(item) for item in each(value)]
+                )
+                return Value.multi_sz(texts)
+            case Type.DWORD:
+                number = _whole(value)
+                return Value.dword(number % 2**32) if -(2**31) <= number < 2**32 else None
+            case Type.QWORD:
+                number = _whole(value)
+                return Value.qword(number % 2**64) if -(2**63) <= number < 2**64 else None
+            case Type.BINARY:
+                if value is None:
+                    return None
+                return Value.binary(bytes(convert("byte", item) for item in each(value)))
+    except (Trouble, ValueError):
+        return None
+    return Value(Type.NONE, bytes(convert("byte", item) for item in each(value)) if isinstance(value, list) else b"")
+
+
+def _whole(value: Any) -> int:
+    if isinstance(value, list):
+        raise Trouble("PSInvalidCastException", "Cannot convert an array to a number.")
+    number = as_number(value)
+    if number is None:
+        raise Trouble("PSInvalidCastException", "Cannot convert the value to a number.")
+    whole: int = round(number)
+    return whole
+
+
+def by_itself(value: Any) -> Value:
+    """The value in the type that it has of its own (fact 184). Raises Trouble."""
+    if isinstance(value, bool) or value is None:
+        return Value.sz(text_of(value))
+    if isinstance(value, Int64):
+        return Value.qword(int(value) % 2**64)
+    if type(value) is int:
+        return Value.dword(value % 2**32)
+    if isinstance(value, list):
+        kind = getattr(value, "of", "object").lower()
+        if kind == "byte":
+            return Value.binary(bytes(value))
+        if kind == "string":
+            return Value.multi_sz([text_of(item) for item in value])
+        text = "The type of the value object did not match the specified RegistryValueKind."
+        raise Trouble("ArgumentException", text, "System.ArgumentException")
+    return Value.sz(text_of(value))
+
+
+def value_for(stage: Stage, before: Value | None) -> Value:
+    """What `-Value` and `-Type` come to, where another value may stand already. Raises Trouble."""
+    value, written = stage.given.get("Value"), stage.given.get("*Value")
+    named = stage.given.get("Type", stage.given.get("PropertyType"))
+    if named is not None and text_of(named).lower() != "unknown":
+        kind = KINDS.get(text_of(named).lower())
+        if kind is None:
+            text = f'Cannot convert value "{text_of(named)}" to type "Microsoft.Win32.RegistryValueKind".'
+            raise Trouble(
+                "CannotConvertArgumentNoMessage", text, "System.Management.Automation.ParameterBindingException"
+            )
+        found = in_kind(value, written, kind)
+        if found is None:
+            raise Trouble(
+                "PSInvalidCastException", f'Cannot convert value "{text_of(value)}" to type {text_of(named)}.', _TOO_BAD
+            )
+        return found
+    if before is not None:
+        found = in_kind(value, written, before.type)
+        if found is not None:
+            return found
+    return by_itself(value)
+
+
+def name_of(name: Any) -> str:
+    """The name of a value; `(default)` is the one without."""
+    text = text_of(name)
+    return "" if text.lower() == "(default)" else text

@@ -1,0 +1,283 @@
+"""`Invoke-Command -ComputerName NODE2 { ... }`: a block that runs on other nodes, and knows `$using:` alone.
+
+Sources:  the pages of Invoke-Command, New-PSSession and Enter-PSSession (not to be called from a script, which goes on
+          where it is: PowerShell issues 16292 and 16350), about_Remote_Variables. An error that ends the block does not
+          end the script. A session keeps variables and functions from block to block (about_PSSessions).
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+from failsim.shells.powershell.library import jobs
+from failsim.shells.powershell.library.native import pass_over
+from failsim.shells.powershell.runtime.binding import arguments, cmdlet
+from failsim.shells.powershell.runtime.compiler import Code
+from failsim.shells.powershell.runtime.frames import Pipe, Process, Run, Scope, Stage, Then, copied
+from failsim.shells.powershell.runtime.parameters import bind_parameters
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import NOTHING, Block, Thing, Trouble, Unknown, each, text_of
+from failsim.shells.protocol import Look
+from failsim.shells.reasons import needs_edit
+from failsim.shells.windows_defaults import BITS_32
+
+SESSION = "System.Management.Automation.Runspaces.PSSession"
+
+
+def _machines(given: dict[str, Any]) -> list[tuple[str, int | None]]:
+    """The machines that are named, or that sessions lead to, each with the id of its session."""
+    sessions = (one for one in _given(given, "Session") if isinstance(one, Thing))
+    return [
+        (text_of(one.get("ComputerName")), one.get("Id")) if _is_session(one) else (text_of(one), None)
+        for one in (*_given(given, "ComputerName"), *sessions)
+    ]
+
+
+def _is_session(value: Any) -> bool:
+    return isinstance(value, Thing) and value.kind == SESSION
+
+
+def _given(given: dict[str, Any], name: str) -> list[Any]:
+    return [] if given.get(name) is None else each(given[name])
+
+
+def node_of(shell: Shell, name: str) -> str | None:
+    """The node of that name, with or without its domain; None: it is in no cluster of ours."""
+    return shell.disks.machine(name, shell.here)
+
+
+def session(shell: Shell, stage: Stage, item: Any) -> None:
+    """`New-PSSession`: an object that remembers where it leads."""
+    if _is_other_endpoint(shell, stage):
+        return
+    opened = []
+    for name, _ in _machines(stage.given) or [(shell.here if item is NOTHING else text_of(item), None)]:
+        number = len(shell.processes)
+        shell.processes[number] = Process()
+        said = (("Id", number), ("ComputerName", name), ("State", "Opened"), ("Name", stage.given.get("Name", name)))
+        opened.append(Thing(SESSION, said, name))
+    shell.write(opened, stage.out)
+
+
+def _close(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Remove-PSSession`: where it is not known which, all are taken as closed."""
+    values = [value for kind, _, value, _ in arguments(shell, stage.call) if kind == "value"]
+    given = [one for value in (item, *values) for one in each(value) if one is not None]
+    named = [one.get("Id") for one in given if _is_session(one)]
+    for number, process in shell.processes.items():
+        process.closed = process.closed or (number in named if named else bool(given))
+
+
+def _import(shell: Shell, stage: Stage, _: Any) -> None:
+    why = needs_edit("importing commands from a remote session is not supported", "run them with Invoke-Command")
+    pass_over(shell, stage.call.text, why, stage.call.line)
+
+
+_DEFAULT_ENDPOINT = re.compile(r"(?:microsoft\.powershell|powershell\.\d[\d.]*)?", re.IGNORECASE)
+
+
+def _is_other_endpoint(shell: Shell, stage: Stage) -> bool:
+    """Whether -ConfigurationName selects a 32-bit or a custom PowerShell. That is reported as unresolved."""
+    name = text_of(stage.given.get("ConfigurationName"))
+    if _DEFAULT_ENDPOINT.fullmatch(name):
+        return False
+    why = BITS_32 if name.endswith("32") else f"the session configuration {name} is not supported"
+    pass_over(shell, stage.call.text, why, stage.call.line)
+    return True
+
+
+def invoke(shell: Shell, stage: Stage, item: Any) -> None:
+    """Run the block on each machine, one after the other. Raises Trouble."""
+    from failsim.shells.powershell.library import scripts, skipped  # noqa: PLC0415 - they need all cmdlets
+
+    block = stage.given.get("ScriptBlock")
+    if "FilePath" in stage.given:
+        block = scripts.script(shell, text_of(stage.given["FilePath"]), stage.call.line, ".ps1")
+    machines = [(name, number) for name, number in _machines(stage.given) if name.strip()]
+    somewhere = "ComputerName" in stage.given or "Session" in stage.given
+    if not isinstance(block, Block) or (somewhere and not machines):
+        what = (
+            "the computer name or session passed to Invoke-Command is empty"
+            if isinstance(block, Block)
+            else "Invoke-Command has no script block or script file that failsim can read"
+        )
+        pass_over(shell, stage.call.text, what, stage.call.line)
+        return
+    given = each(stage.given["ArgumentList"]) if stage.given.get("ArgumentList") is not None else []
+    if not machines:
+        shell.call_block(block, item, stage.out, given, own=True)
+        return
+    if _is_other_endpoint(shell, stage):
+        return
+    if item is not NOTHING:
+        why = needs_edit("piping input to a remote computer is not supported", "pass the input with -ArgumentList")
+        pass_over(shell, stage.call.text, why, stage.call.line)
+        return
+    if stage.given.get("AsJob"):
+        stage.out, stage.action = jobs.begin(shell, stage), "job"
+    for name, number in reversed(machines):
+        node = node_of(shell, name)
+        if node is None:
+            text = f"[{name}] Connecting to remote server {name} failed: {shell.surroundings.astray(name)}."
+            changes = bool(skipped.Survey(shell, shell.run_frame().scope).of(block.code.whole).changes)
+            shell.complain(Trouble("NetworkPathNotFound,PSSessionStateBroken", text), stage.action, shown=changes)
+            if changes:
+                pass_over(shell, stage.call.text, shell.surroundings.astray(name), stage.call.line)
+            continue
+        shell.frames.append(Then("remote", [stage, block, given, node, number], _reach(node)))
+
+
+def enter(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Enter-PSSession` in a script: a session is opened, and the script goes on here."""
+    from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
+
+    if skipped.next_change(shell, stage.call.line) is not None:
+        there = next((name for name, _ in _machines(stage.given)), text_of(item) if item is not NOTHING else "NODE")
+        fix = f"put them in 'Invoke-Command {there} {{ ... }}'"
+        why = needs_edit(
+            f"Enter-PSSession is for interactive use; the next lines of a script still run on {shell.here}", fix
+        )
+        pass_over(shell, stage.call.text, why, stage.call.line)
+
+
+def test(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Test-Connection NODE2 -Quiet`, `Test-NetConnection`, `Test-WSMan`: a node of the cluster answers."""
+    named = _given(stage.given, "ComputerName") or ([] if item is NOTHING else [item]) or ["."]
+    for name in reversed(named):
+        node = node_of(shell, text_of(name))
+        if node is None:
+            shell.write([Unknown(f"depends on whether {text_of(name)} is reachable, which is unknown")], stage.out)
+        else:
+            shell.frames.append(Then("tested node", [stage, node], _reach(node)))
+
+
+_OPEN_PORTS = ("", "135", "445", "5985")
+"""No port, RPC, SMB and WinRM: the services that remote commands are assumed to reach on every node."""
+
+
+def _tested_then(shell: Shell, stage: Stage, node: str) -> None:
+    answers = shell.answer is None or not shell.answer.error
+    if answers and text_of(stage.given.get("Port")) not in _OPEN_PORTS:
+        shell.write(
+            [Unknown(f"depends on whether port {text_of(stage.given['Port'])} is open on {node}, which is unknown")],
+            stage.out,
+        )
+    elif stage.given.get("Quiet") or text_of(stage.given.get("InformationLevel")).lower().startswith("q"):
+        shell.write([answers], stage.out)
+    elif answers or stage.does == "Test-NetConnection":
+        said = (("ComputerName", node), ("Address", node), ("PingSucceeded", answers), ("TcpTestSucceeded", answers))
+        shell.write([Thing("PingStatus", (*said, ("StatusCode", 0)), node)], stage.out)
+    else:
+        text = f"Testing connection to computer '{node}' failed."
+        shell.complain(
+            Trouble("TestConnectionException", text, "System.Net.NetworkInformation.PingException"), stage.action
+        )
+
+
+def _reach(node: str) -> Look:
+    """Ask whether the machine answers."""
+    from failsim.commands.requests import Command, Nothing  # noqa: PLC0415
+    from failsim.commands.requests import Shell as Tool  # noqa: PLC0415
+
+    return Look(Command("", Tool.POWERSHELL, Nothing()), node)
+
+
+def apart(shell: Shell) -> Scope:
+    """The scope of a block that runs elsewhere: it has copies of the variables of the script as `$using:NAME`."""
+    scope = Scope(None)
+    outer: Scope | None = shell.run_frame().scope
+    while outer is not None:
+        for name, value in outer.variables.items():
+            scope.variables.setdefault(f"using:{name}", copied(value, {}))
+        outer = outer.outer
+    scope.variables.setdefault("using:whatifpreference", False)  # every session has it, though no script has set it
+    return scope
+
+
+def _remote_then(shell: Shell, stage: Stage, block: Block, given: list[Any], node: str, number: int | None) -> None:
+    answer = shell.answer
+    if answer is not None and answer.error:
+        text = f"[{node}] Connecting to remote server {node} failed."
+        shell.complain(Trouble("NetworkPathNotFound,PSSessionStateBroken", text), stage.action)
+        return
+    process = Process() if number is None else shell.processes.setdefault(number, Process())
+    if process.closed:
+        pass_over(shell, stage.call.text, "the remote session is already closed", stage.call.line)
+        return
+    scope = process.scope
+    anew = {parameter.name.lower() for parameter in block.code.parameters}
+    kept = {name: value for name, value in scope.variables.items() if not (name in anew or name.startswith("using:"))}
+    scope.variables = kept | apart(shell).variables
+    bind_parameters(scope, block.code, copied(given, {}), {})
+    run_in(shell, process, block.code, scope, stage.out, shell.preference(stage.action)).node = node
+
+
+def run_in(shell: Shell, process: Process, code: Code, scope: Scope, out: Any, action: str) -> Run:
+    """Run a code in another PowerShell, whose exit codes stay there. `action`: what its errors do to the caller."""
+    shell.frames.append(Then("status", [shell.status]))
+    frame = shell.call(code, scope, out)
+    frame.process, shell.status = process, None
+    frame.open.append(("remote", None, 0, 1, action))
+    return frame
+
+
+def _error_then(shell: Shell, record: Thing) -> None:
+    """An error that another machine shows is one of `Invoke-Command`, which may stop at it."""
+    from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
+
+    runs = ((at, frame) for at, frame in enumerate(shell.frames) if type(frame) is Run and frame.open)
+    for at, frame in [(at, frame) for at, frame in runs if frame.open[0][0] == "remote"][-1:]:
+        next(pipe for pipe in reversed(shell.frames[:at]) if type(pipe) is Pipe).well = False
+        if frame.open[0][4] in ("stop", "1"):
+            shell.frames[at:] = [Then("throw", [record])]
+            skipped.leave_behind(
+                shell, frame, "an earlier error stops Invoke-Command, so this command may or may not run"
+            )
+
+
+CMDLETS = (
+    cmdlet(
+        "Enter-PSSession", "ComputerName Session Credential Name Port", "UseSSL EnableNetworkAccess", "ComputerName"
+    ),
+    cmdlet("Exit-PSSession"),
+    *(
+        cmdlet(
+            name,
+            "ComputerName|CN|TargetName Count Delay Port InformationLevel TimeoutSeconds "
+            "BufferSize Credential Authentication",
+            "Quiet UseSSL",
+            "ComputerName",
+        )
+        for name in ("Test-Connection", "Test-NetConnection", "Test-WSMan")
+    ),
+    cmdlet(
+        "Invoke-Command",
+        "ComputerName|Cn ScriptBlock|Command ArgumentList|Args Session Credential FilePath|PSPath ThrottleLimit "
+        "Authentication ConfigurationName SessionOption JobName Port CertificateThumbprint",
+        "AsJob HideComputerName EnableNetworkAccess UseSSL",
+        "ComputerName ScriptBlock ArgumentList",
+    ),
+    cmdlet(
+        "New-PSSession",
+        "ComputerName|Cn Credential Name SessionOption Authentication ConfigurationName ThrottleLimit Port",
+        "UseSSL EnableNetworkAccess",
+        "ComputerName",
+    ),
+)
+_TESTS = ("Test-Connection", "Test-NetConnection", "Test-WSMan")
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+    "Invoke-Command": invoke,
+    "New-PSSession": session,
+    "Enter-PSSession": enter,
+    **dict.fromkeys(("Remove-PSSession", "Disconnect-PSSession"), _close),
+    "Import-PSSession": _import,
+    "Exit-PSSession": lambda *_: None,
+    **dict.fromkeys(_TESTS, test),
+}
+THEN: dict[str, Callable[..., None]] = {
+    "remote": _remote_then,
+    "remote error": _error_then,
+    "tested node": _tested_then,
+}

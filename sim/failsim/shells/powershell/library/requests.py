@@ -1,0 +1,85 @@
+"""What cmdlets ask of the world: to look, or to change something, as one would type it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from failsim.commands.requests import Command, Request
+from failsim.commands.requests import Shell as Tool
+from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import Trouble, text_of
+from failsim.shells.protocol import NOT_THERE, Enter, Look
+from failsim.shells.reasons import DESCRIBE_INPUT, Reason
+from failsim.syntax.quoting import quote_powershell
+
+ALREADY_THERE = "ERROR_ALREADY_EXISTS"
+NO_TARGET = Reason("the command found nothing to change", DESCRIBE_INPUT)
+
+# --- asking -------------------------------------------------------------------------------------------------
+
+
+def look(shell: Shell, request: Request, then: str, given: list[Any]) -> None:
+    """Ask for what only reads, and go on with the answer."""
+    command = Command("", Tool.POWERSHELL, request)
+    shell.frames.append(Then(then, given, Look(command, shell.node)))
+
+
+def enter(shell: Shell, text: str, request: Request, line: int, then: str, given: list[Any]) -> None:
+    """Run what changes something, and go on with the answer."""
+    node = shell.node
+    label = f"line {line}" + (f" on {node}" if node else "")
+    command = Command(text, Tool.POWERSHELL, request)
+    shell.frames.append(Then(then, given, Enter(command, label, node)))
+
+
+def typed(name: str, *given: tuple[str, Any]) -> str:
+    """A command as one would type it, with what its variables hold."""
+    words = [name]
+    for parameter, value in given:
+        if value is True:
+            words.append(f"-{parameter}")
+        elif value is not None:
+            words += [f"-{parameter}", quoted(value)]
+    return " ".join(words)
+
+
+def quoted(value: Any) -> str:
+    """A value as it is written in a command."""
+    if isinstance(value, list):
+        return ",".join(map(quoted, value)) or "@()"
+    if isinstance(value, bool):
+        return f"${str(value).lower()}"
+    text = text_of(value)
+    if isinstance(value, str) and (
+        not text or not all(char.isalnum() or char in "\\:._-/%*" for char in text) or text[0] in "-%"
+    ):
+        return quote_powershell(text, verbatim=True)
+    if isinstance(value, str) and text[:1].isdigit() and text.replace(".", "").isalnum():
+        return quote_powershell(text)
+    return text
+
+
+def complain_of_answer(shell: Shell, stage: Stage, hands_on: Any = None) -> None:
+    """A command that changed something has returned."""
+    answer = shell.answer
+    assert answer is not None
+    if answer.status or answer.error:
+        text = answer.output.splitlines()[-1] if answer.output else text_of(answer.error)
+        name = {ALREADY_THERE: "IOException", NOT_THERE: "PathNotFound"}.get(answer.error or "", "CommandFailed")
+        kind = (
+            "System.Management.Automation.ItemNotFoundException" if name == "PathNotFound" else "System.IO.IOException"
+        )
+        shell.complain(Trouble(name, text, kind), stage.action, shown=True)
+    elif hands_on is not None:
+        shell.write([hands_on], stage.out)
+
+
+def miss_target(shell: Shell, stage: Stage, error: str = "") -> None:
+    """One target of a command does not exist. The command is unresolved, whatever becomes of its other targets."""
+    why = Reason(f"the command fails: {error}", DESCRIBE_INPUT) if error else NO_TARGET
+    shell.evidence[stage.call.source].miss(stage.call.point, why)
+
+
+def what_if(stage: Stage) -> bool:
+    return bool(stage.given.get("WhatIf"))

@@ -1,0 +1,147 @@
+"""Other texts that a script runs: scripts beside it, modules, what `Invoke-Expression` is given.
+
+`Measure-Command` runs a block, and says how long that takes.
+
+Sources:  about_Scripts (the call operator, dot sourcing), the pages of the cmdlets.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import PureWindowsPath
+from typing import Any
+
+from failsim.shells.environment import SyntaxProblem
+from failsim.shells.powershell.library import files, jobs, remoting
+from failsim.shells.powershell.library.native import pass_over
+from failsim.shells.powershell.runtime.binding import cmdlet
+from failsim.shells.powershell.runtime.compiler import Compiler
+from failsim.shells.powershell.runtime.frames import Process, Stage, Then, copied
+from failsim.shells.powershell.runtime.parameters import bind_parameters
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import NOTHING, Block, Trouble, Unknown, each, text_of
+from failsim.shells.reasons import SUPPLY_FILE, Reason
+from failsim.shells.windows_defaults import BITS_32
+from failsim.syntax.powershell.parser import read
+
+CMDLETS = (
+    cmdlet("Invoke-Expression", "Command", "", "Command", "Command"),
+    cmdlet(
+        "Start-Job",
+        "ScriptBlock ArgumentList Name FilePath InitializationScript InputObject Credential PSVersion Authentication",
+        "RunAs32",
+        "ScriptBlock",
+        "InputObject",
+    ),
+    cmdlet(
+        "Import-Module",
+        "Name MinimumVersion MaximumVersion RequiredVersion Scope",
+        "Force Global DisableNameChecking SkipEditionCheck UseWindowsPowerShell",
+        "Name",
+    ),
+    cmdlet("Measure-Command", "Expression", "", "Expression"),
+)
+
+
+def script(shell: Shell, name: str, line: int, *ends: str) -> Block | None:
+    """The script of that name, without an ending or with one of these; None: there is none that is known here.
+
+    Raises Trouble for one that PowerShell does not read.
+    """
+    for path in (name, *(f"{name}{end}" for end in ends)):
+        text = files.text(shell, path) if path.lower().endswith(ends) else None
+        if not isinstance(text, str):
+            continue
+        try:
+            return Block(
+                Compiler(text, inside=line, called=True, file=PureWindowsPath(path).name).script(read(text)), text
+            )
+        except SyntaxProblem as problem:
+            where = text.count("\n", 0, problem.offset) + 1
+            pass_over(shell, path, f"syntax error on line {where} of this file: {problem.problem}", line)
+            return Block(Compiler("", inside=line).script(read("")), "")
+    return None
+
+
+def _import(shell: Shell, stage: Stage, item: Any) -> None:
+    """A module that lies beside the script is run, and leaves its functions; what others have is not known.
+
+    Assumed: loading an installed module changes nothing.
+    """
+    for name in reversed(each(stage.given.get("Name") if item is NOTHING else item)):
+        found = script(shell, text_of(name), stage.call.line, ".psm1", ".ps1")
+        if found is not None:
+            shell.call(found.code, shell.root, None)
+        elif is_module_path(name):
+            why = Reason(f"module {text_of(name)} not found in the script's folder", SUPPLY_FILE)
+            pass_over(shell, stage.call.text, why, stage.call.line)
+        else:
+            stage.harmless = True
+
+
+def is_module_path(name: Any) -> bool:
+    """Whether the name of a module may be that of a script, whose code runs when it is imported."""
+    return type(name) is Unknown or text_of(name).lower().endswith((".psm1", ".ps1"))
+
+
+def block(text: str, line: int) -> Block:
+    """A text as a block, which stands on this line. Raises Trouble."""
+    try:
+        return Block(Compiler(text, inside=line).script(read(text)), text)
+    except SyntaxProblem as problem:
+        raise Trouble("ParseException", problem.problem, "System.Management.Automation.ParseException") from None
+
+
+def _evaluate(shell: Shell, stage: Stage, item: Any) -> None:
+    given = stage.given.get("Command") if item is NOTHING else item
+    if isinstance(given, Unknown):
+        pass_over(shell, stage.call.text, "the string passed to Invoke-Expression is unknown", stage.call.line)
+        return
+    text = text_of(given)
+    try:
+        code = Compiler(text, inside=stage.call.line).script(read(text))
+    except SyntaxProblem as problem:
+        pass_over(
+            shell, text, f"syntax error in the string passed to Invoke-Expression: {problem.problem}", stage.call.line
+        )
+        return
+    shell.call_block(Block(code, text), NOTHING, stage.out)
+
+
+def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
+    """A job has a PowerShell of its own."""
+    if stage.given.get("RunAs32"):
+        pass_over(shell, stage.call.text, BITS_32, stage.call.line)
+        return
+    found = stage.given.get("ScriptBlock")
+    if "FilePath" in stage.given:
+        found = script(shell, text_of(stage.given["FilePath"]), stage.call.line, ".ps1")
+    if not isinstance(found, Block) or {"InitializationScript", "InputObject"} & stage.given.keys():
+        pass_over(shell, stage.call.text, f"{stage.does} is not supported with these arguments", stage.call.line)
+        return
+    given = stage.given.get("ArgumentList")
+    output = jobs.begin(shell, stage)
+    scope = remoting.apart(shell)
+    bind_parameters(scope, found.code, [] if given is None else copied(each(given), {}), {})
+    process = Process()
+    process.environment.update(shell.process.environment)
+    remoting.run_in(shell, process, found.code, scope, output, "job")
+
+
+def _measure(shell: Shell, stage: Stage, item: Any) -> None:
+    """What the block writes goes nowhere."""
+    block = stage.given.get("Expression")
+    if not isinstance(block, Block):
+        pass_over(shell, stage.call.text, f"{stage.does} is not supported with these arguments", stage.call.line)
+        return
+    length = Unknown("depends on the duration that Measure-Command reports, which is unknown")
+    shell.frames.append(Then("write", [[length], stage.out]))
+    shell.call_block(block, item, None)
+
+
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+    "Invoke-Expression": _evaluate,
+    "Measure-Command": _measure,
+    "Import-Module": _import,
+    "Start-Job": _start_job,
+}

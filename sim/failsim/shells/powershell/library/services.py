@@ -1,0 +1,160 @@
+"""The service cmdlets. They act on a service behind the cluster's back (fact 140).
+
+Sources:  the pages of Get-, Set-, Start-, Stop- and Restart-Service for Windows PowerShell 5.1.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from msgspec import Struct
+
+from failsim.commands.arguments import has_wildcards, show
+from failsim.commands.cmdlet_specs import FOLLOWED, SERVICE
+from failsim.commands.requests import NodeVerb, OnNode, OnResource, ResourceVerb
+from failsim.commands.services import CLUSTER_SERVICE, clustered, doubt_about, matching
+from failsim.shells.powershell.library import failover
+from failsim.shells.powershell.library.requests import look
+from failsim.shells.powershell.runtime import enumerations, operators
+from failsim.shells.powershell.runtime.binding import BINDING, cmdlet
+from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import NOTHING, Thing, Trouble, Unknown, each, text_of
+from failsim.shells.reasons import needs_edit
+
+CMDLETS = (
+    *(known for name, known in FOLLOWED.items() if name.endswith("-Service")),
+    cmdlet("Get-Service", f"{SERVICE} ComputerName|Cn", "", "Name"),
+    cmdlet("Set-Service", "[string]Name|ServiceName|SN InputObject StartupType Status", "", "Name"),
+)
+
+
+class _Selected(Struct, frozen=True):
+    """What one name, pattern or service object means.
+
+    `services`: the cluster service and the services of resources among them. `doubt`: why it may mean more of those.
+    `machine`: the machine of a service object; empty for a name.
+    """
+
+    name: str
+    services: list[str]
+    doubt: str
+    machine: str
+
+
+def _selected(shell: Shell, stage: Stage, item: Any) -> list[_Selected]:
+    """The services that a cmdlet is about. Raises Trouble."""
+    display = "DisplayName" in stage.given
+    default = "*" if stage.does == "Get-Service" else None
+    given = next((stage.given[name] for name in ("Name", "DisplayName", "InputObject") if name in stage.given), item)
+    named = each(default if given is NOTHING else given)
+    if not named or not all(map(text_of, named)):
+        raise Trouble("ParameterArgumentValidationError", f"{stage.does} requires a service name.", BINDING)
+    return [_resolved(shell, one, display=display) for one in named]
+
+
+def _resolved(shell: Shell, given: Any, *, display: bool) -> _Selected:
+    names, is_object = shell.surroundings.names, isinstance(given, Thing)
+    name = text_of(given.get("Name") if is_object and given.has("Name") else given)
+    machine = text_of(given.get("MachineName")) if is_object else ""
+    matches = operators.wildcard(name).fullmatch
+    if has_wildcards(name):
+        services = matching(matches, names, display=display)
+    elif known := (name if name.lower() in CLUSTER_SERVICE else clustered(name, names)):
+        return _Selected(name, [known], "", machine)
+    else:
+        services = []
+    return _Selected(name, services, doubt_about(name, matches, names, display=display), machine)
+
+
+def _is_settled(shell: Shell, stage: Stage, selected: _Selected) -> bool:
+    """Whether a change of these services can be modelled. Otherwise, or if there may be more, it is unresolved."""
+    line, text = stage.call.line, stage.call.text
+    if selected.doubt:
+        shell.pass_over(line, text, f"service {show(selected.name)} may affect the cluster: {selected.doubt}")
+    elif not selected.services:
+        stage.harmless = True
+    elif shell.disks.machine(selected.machine or ".", shell.here) != shell.here:
+        why = needs_edit(
+            f"{stage.does} is not supported for a service on another computer",
+            f"use 'Invoke-Command {selected.machine} {{ ... }}'",
+        )
+        shell.pass_over(line, text, why)
+        return False
+    return bool(selected.services)
+
+
+def _change(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Start-Service`, `Stop-Service`, `Restart-Service`."""
+    for selected in reversed(_selected(shell, stage, item)):
+        if stage.given.get("PassThru"):
+            _write(shell, stage, selected, selected.machine or ".")
+        for service in reversed(selected.services) if _is_settled(shell, stage, selected) else ():
+            if stage.given.get("NoWait") and service.lower() in CLUSTER_SERVICE:
+                shell.pass_over(stage.call.line, stage.call.text, "-NoWait is not supported for the cluster service")
+            failover.change(shell, stage, {"Name": service}, writes=False)
+
+
+_START_TYPES = {"automatic": "auto", "automaticdelayedstart": "delayed-auto", "manual": "demand"}
+_VERBS = {"running": "start", "stopped": "stop"}
+
+
+def _set(shell: Shell, stage: Stage, item: Any) -> None:
+    """`Set-Service NAME -StartupType Manual -Status Stopped`: as `sc config` and `net` do it."""
+    start, status = (text_of(stage.given.get(name)).lower() for name in ("StartupType", "Status"))
+    for selected in reversed(_selected(shell, stage, item)):
+        elsewhere = shell.disks.machine(selected.machine or ".", shell.here) != shell.here
+        if has_wildcards(selected.name) or elsewhere or (status and status not in _VERBS):
+            why = "Set-Service is supported only for one named local service, with -Status Running or Stopped"
+            shell.pass_over(stage.call.line, stage.call.text, why)
+            continue
+        if status and _is_settled(shell, stage, selected):
+            shell.frames.append(Then("program", [stage, ["net", _VERBS[status], selected.name]]))
+        if start:
+            words = ["sc", "config", selected.name, "start=", _START_TYPES.get(start, start)]
+            shell.frames.append(Then("program", [stage, words]))
+
+
+def _get(shell: Shell, stage: Stage, item: Any) -> None:
+    for machine in reversed(each(stage.given.get("ComputerName") or "")):
+        for selected in reversed(_selected(shell, stage, item)):
+            _write(shell, stage, selected, text_of(machine) or selected.machine or ".")
+
+
+def _write(shell: Shell, stage: Stage, selected: _Selected, machine: str) -> None:
+    """Write the services as they are on a machine. Only those of the cluster are known."""
+    node, pattern = shell.disks.machine(machine, shell.here), has_wildcards(selected.name)
+    if node is None or pattern or not selected.services:
+        why = f"depends on the service {selected.name}, which is not a clustered service and is not simulated"
+        if selected.doubt:
+            why = f"depends on the service {selected.name}, whose state is unknown: {selected.doubt}"
+        one = (None, _thing(selected.name, Unknown(why), "." if node == shell.here else machine))
+        shell.frames.append(Then("write", [[Unknown(why, among=() if pattern else one)], stage.out]))
+    for service in reversed(selected.services) if node is not None else ():
+        resource = shell.surroundings.names.services.get(service)
+        request = OnNode(NodeVerb.STATUS, node) if resource is None else OnResource(ResourceVerb.STATUS, resource)
+        look(shell, request, "service", [stage, service, node])
+
+
+def _thing(name: str, status: Any, machine: str) -> Thing:
+    properties = (("Name", name), ("ServiceName", name), ("MachineName", machine), ("Status", status))
+    return Thing("System.ServiceProcess.ServiceController.Service", properties, name)
+
+
+def _service_then(shell: Shell, stage: Stage, name: str, node: str) -> None:
+    found = shell.answer.things[0] if shell.answer is not None and shell.answer.things else None
+    if found is not None and found.kind == "ClusterNode":
+        runs = found.get("State") != "Down"
+    else:
+        runs = found is not None and found.get("State") == "Online" and found.get("OwnerNode").get("Name") == node
+    status = enumerations.member(enumerations.SERVICE, "Running" if runs else "Stopped")
+    shell.write([_thing(name, status, "." if node == shell.here else node)], stage.out)
+
+
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+    **{known.name: _change for known in CMDLETS},
+    "Get-Service": _get,
+    "Set-Service": _set,
+}
+THEN: dict[str, Callable[..., None]] = {"service": _service_then}

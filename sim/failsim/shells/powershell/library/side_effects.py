@@ -1,0 +1,259 @@
+"""Whether a command or method call, as it is written, could change a registry, a service or the cluster.
+
+The allow-list (`failsim.commands.side_effects`) decides. This module turns the syntax tree into its arguments, and
+narrows the answer for modelled cmdlets whose target is known: a file is no key, and not every service is clustered.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from failsim.commands import harmless_methods, services, side_effects
+from failsim.commands.cmdlet_specs import ALIASES
+from failsim.commands.parse import PROGRAMS
+from failsim.shells.powershell.library import native
+from failsim.shells.powershell.library.paths import MOVES, in_registry, key_of
+from failsim.shells.powershell.library.scripts import is_module_path
+from failsim.shells.powershell.library.table import CMDLETS
+from failsim.shells.powershell.runtime import builtin_methods
+from failsim.shells.powershell.runtime.command_sites import COMMAND, METHOD, STATEMENT, Point
+from failsim.shells.powershell.runtime.compiler import Compiler
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import Kind, Unknown, text_of
+from failsim.syntax.powershell.lexer import Node
+
+Lookup = Callable[[str], Any]
+"""Gives the value of a variable, or Unknown."""
+
+ANYTHING = Unknown("")
+
+SETTABLE = frozenset(["nodeweight", "dynamicquorum", "persistentstate", "restartaction", "separatemonitor"])
+"""Properties of cluster objects that scripts assign to."""
+
+RUNS_BLOCKS = ("Invoke-Command", "Start-Job", "Measure-Command")
+"""Cmdlets that change only what their script block changes."""
+
+
+def cmdlet_name(name: str) -> str:
+    """The name of a cmdlet that the interpreter knows, also by its alias; empty for any other command."""
+    known = CMDLETS.get(ALIASES.get(name.lower(), name).lower().rpartition("\\")[2])
+    return "" if known is None else known.name
+
+
+def must_prove(cmdlet: str) -> bool:
+    """Whether a cmdlet that the interpreter knows can change something, by itself or by the code that it runs."""
+    return side_effects.may_change(cmdlet) or cmdlet in (*RUNS_BLOCKS, "Invoke-Expression", "Import-Module")
+
+
+def command_may_change(shell: Shell, name: str, arguments: Sequence[tuple[str, Any]], *, piped: bool) -> bool:
+    """Whether a command could change something. `arguments`: parameter names (empty for none) and their values."""
+    cmdlet = cmdlet_name(name)
+    if not cmdlet:
+        words = [word for parameter, value in arguments for word in (f"-{parameter}", value) if word not in ("-", None)]
+        return native.alters(shell, [name, *words], piped=piped)
+    if cmdlet == "Import-Module":
+        return piped or any(is_module_path(each) for each in _targets(arguments, "Name"))
+    if not must_prove(cmdlet):
+        return False
+    if cmdlet.endswith("-Item"):
+        kinds = [value for parameter, value in arguments if _abbreviates(parameter, "ItemType", "Type")]
+        if any(isinstance(kind, str) and kind.lower() in ("directory", "file") for kind in kinds):
+            return False
+        paths = _targets(arguments, "Path", "LiteralPath", "PSPath", "Destination")
+        return piped or not paths or any(_may_be_key(shell, path) for path in paths)
+    if cmdlet.endswith("-Service"):
+        names = _targets(arguments, "Name", "ServiceName")
+        displayed = any(_abbreviates(parameter, "DisplayName") for parameter, _ in arguments)
+        return piped or displayed or not names or any(_may_be_clustered(shell, each) for each in names)
+    return True
+
+
+def _abbreviates(typed: str, *parameters: str) -> bool:
+    return bool(typed) and any(parameter.lower().startswith(typed.lower()) for parameter in parameters)
+
+
+_SWITCHES = ("Force", "Recurse", "PassThru", "Verbose", "NoWait")
+
+
+def _targets(arguments: Sequence[tuple[str, Any]], *parameters: str) -> list[Any]:
+    """The values of these parameters, and those that may be positional."""
+    return [
+        value
+        for name, value in arguments
+        if value is not None and (not name or _abbreviates(name, *parameters, *_SWITCHES))
+    ]
+
+
+_FILE = re.compile(r"[a-z]:|\\\\|(?:env|variable|function|alias|hkcu):", re.IGNORECASE)
+"""How a path begins that is not below HKEY_LOCAL_MACHINE, such as `D:\\Logs`."""
+_CHANGES_LOCATION = ("cd", "chdir", "sl", "set-location", "pushd", "push-location")
+
+
+def may_move_to_key(shell: Shell, cmdlet: str, paths: Sequence[Any]) -> bool:
+    """Whether a command may change the current location to a key, or away from one."""
+    texts = (path.begins if type(path) is Unknown else text_of(path) for path in paths)
+    return cmdlet in MOVES and (in_registry(shell) or not all(map(_FILE.match, texts)))
+
+
+def _may_be_key(shell: Shell, path: Any) -> bool:
+    text = path.begins if type(path) is Unknown else text_of(path)
+    if _FILE.match(text):
+        return False
+    if type(path) is Unknown or ":" in text or key_of(shell, text) is not None:
+        return True
+    return any(name in each.source.inventory.uses for each in shell.evidence.values() for name in _CHANGES_LOCATION)
+
+
+def _may_be_clustered(shell: Shell, name: Any) -> bool:
+    if type(name) is Unknown or any(mark in text_of(name) for mark in "*?[ "):
+        return True
+    names, text = shell.surroundings.names, text_of(name)
+    is_it = text.lower().__eq__
+    return bool(
+        text.lower() in services.CLUSTER_SERVICE
+        or services.clustered(text, names)
+        or services.doubt_about(text, is_it, names, display=False)
+    )
+
+
+# --- from the syntax tree -----------------------------------------------------------------------------------
+
+
+def value_of(node: Node, lookup: Lookup) -> Any:
+    """An argument as a text, as far as that is known without running anything."""
+    match node:
+        case ("const", _, value):
+            return value
+        case ("number", _, _, written):
+            return written
+        case ("var", _, name):
+            found = lookup(name)
+            return found if isinstance(found, str | Unknown) else str(found) if type(found) is int else ANYTHING
+        case ("text", _, parts):
+            begins = ""
+            for part in parts:
+                value = part if isinstance(part, str) else value_of(part, lookup)
+                if type(value) is Unknown:
+                    return Unknown(value.why, begins + value.begins)
+                begins += text_of(value)
+            return begins
+    return ANYTHING
+
+
+def _arguments(given: Sequence[Node], lookup: Lookup) -> list[tuple[str, Any]]:
+    """The arguments of a command node. A value belongs to the parameter name before it."""
+    found: list[tuple[str, Any]] = []
+    for kind, _, *what in given:
+        if kind == "parameter":
+            found.append((what[0], None if what[1] is None else value_of(what[1], lookup)))
+        elif kind == "value" and found and found[-1][1] is None:
+            found[-1] = found[-1][0], value_of(what[0], lookup)
+        else:
+            found.append(("", value_of(what[0], lookup) if kind == "value" else ANYTHING))
+    return found
+
+
+def node_may_change(shell: Shell, node: Node, lookup: Lookup, *, piped: bool) -> bool:
+    """Whether a command node could change something by itself. The script blocks written in it are not counted."""
+    _, _, _, name, given, _ = node
+    if name[0] == "block":
+        return False
+    called = value_of(name, lookup)
+    if type(called) is Unknown:
+        return True
+    cmdlet = cmdlet_name(text_of(called))
+    parts = [part for _, _, *what in given for part in what if isinstance(part, tuple)]
+    if cmdlet in RUNS_BLOCKS:
+        return not any(part[0] == "block" for part in parts)
+    if cmdlet == "ForEach-Object":  # its argument may be a script block in a variable, or the name of a method
+        names = [value_of(part, lookup) for part in parts if part[0] != "block"]
+        methods = names[:1] if len(names) == len(parts) else []
+        return any(type(each) is Unknown for each in names) or any(map(builtin_methods.may_be_changing_method, methods))
+    return command_may_change(shell, text_of(called), _arguments(given, lookup), piped=piped)
+
+
+def method_may_change(node: Node) -> bool:
+    """Whether a method call could change something."""
+    _, _, of, name, given, static = node
+    called = name[2].lower() if name[0] == "const" and isinstance(name[2], str) else ""
+    if called == "foreach":  # its argument may be the name of a method
+        return not given or given[0][0] != "block"
+    kind = text_of(Kind(of[2])) if static and of[0] == "type" else ""
+    return not (
+        called in builtin_methods.MUTATING
+        or called in builtin_methods.PURE
+        or called in _ON_OPEN_KEYS
+        or harmless_methods.is_static(kind, called)
+    )
+
+
+_ON_OPEN_KEYS = ("opensubkey", "close", "dispose", "flush")
+"""Methods of an open registry key that change nothing in it."""
+
+
+def assigns_cluster_property(node: Node) -> bool:
+    """Whether a statement is like `$resource.RestartAction = 0`."""
+    match node:
+        case ("assign", _, ("member", _, _, ("const", _, str(name)), _), *_):
+            return name.lower() in SETTABLE
+    return False
+
+
+def point_may_change(shell: Shell, point: Point, lookup: Lookup) -> bool:
+    """Whether a point of an inventory could change something by itself."""
+    if point.kind == COMMAND:
+        return node_may_change(shell, point.node, lookup, piped=point.piped)
+    if point.kind == METHOD:
+        return method_may_change(point.node)
+    return point.kind == STATEMENT and assigns_cluster_property(point.node)
+
+
+def called_name(node: Node) -> str:
+    """The name of a command node in lower case; empty if it has to be computed."""
+    return str(node[3][2]).lower() if node[3][0] == "const" else ""
+
+
+def changing_points(shell: Shell, sources: Sequence[Compiler], lookup: Lookup) -> list[int]:
+    """For each text, the points that could change something. A call counts if its function has such a point."""
+    functions = {each.name for source in sources for each in source.inventory.points if each.name[:1] not in ("", "$")}
+    found = [
+        sum(
+            1 << number
+            for number, point in enumerate(source.inventory.points)
+            if not (point.kind == COMMAND and called_name(point.node) in functions and not _is_modelled(point.node))
+            and point_may_change(shell, point, lookup)
+        )
+        for source in sources
+    ]
+    bodies = [
+        (point.name, place, source.inventory.subtree(point.kind, point.node[1]))
+        for place, source in enumerate(sources)
+        for point in source.inventory.points
+        if point.name in functions
+    ]
+    while names := {name for name, place, points in bodies if points & found[place]}:
+        bodies = [body for body in bodies if body[0] not in names]
+        for place, source in enumerate(sources):
+            found[place] |= sum(source.inventory.uses.get(name, 0) for name in names)
+    return found
+
+
+def _is_modelled(node: Node) -> bool:
+    """A script may define a function of such a name only for the case that the real command is missing."""
+    return bool(cmdlet_name(called_name(node))) or called_name(node) in PROGRAMS
+
+
+_STATEMENT = re.compile(r"(?:'[^'\n]*'|\"[^\"\n]*\"|\([^()\n]*\)|\{[^{}\n]*\}|[^;}\n])*")
+"""A statement up to its end, as far as that matters to show it."""
+
+
+def written(source: Compiler, node: Node) -> str:
+    """A command, method call or statement as it is written."""
+    if node[0] == "command":
+        return source.text[node[1] : node[5]].strip()
+    while node[0] in ("call", "member", "index"):
+        node = node[2]
+    found = _STATEMENT.match(source.text, node[1])
+    return "" if found is None else found[0].strip()

@@ -1,0 +1,439 @@
+"""What depends on something that nobody knows here: it is not run, and said by line where it changes anything.
+
+What a machine has that is not simulated is `values.Unknown`, and so is all that is made of it. Where that decides
+whether statements run, what they would have set or handed on is not known either.
+
+Assumed:  what only looks does not fail.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from itertools import pairwise
+from typing import Any
+
+from failsim.commands.cmdlet_specs import ALIASES
+from failsim.history.account import Location
+from failsim.shells.powershell.library import pipeline_coverage, side_effects
+from failsim.shells.powershell.library.paths import forget_location, key_of
+from failsim.shells.powershell.library.table import QUIET
+from failsim.shells.powershell.runtime import builtin_methods, values
+from failsim.shells.powershell.runtime.compiler import Code, Compiler, Doubt
+from failsim.shells.powershell.runtime.frames import Run, Scope, Stage
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import NOTHING, Block, Unknown, text_of
+from failsim.shells.reasons import prefixed, stopped
+from failsim.syntax.powershell.lexer import Node
+
+_TO_THE_SHELL = frozenset(
+    ["Credential", "ErrorAction", "WarningAction", "ErrorVariable", "Verbose", "Debug", "Encoding", "Description"]
+)
+"""Parameters that may hold anything: what a command does is the same."""
+
+_LOCATION = "global:*location"
+"""Stands for the current location among the variables that statements set."""
+
+_DEEPEST = 60
+"""A survey enters no function from deeper than this, counted in calls, blocks and operands."""
+
+_SILENT = (*QUIET, "Write-Host", "Write-Error", "Start-Sleep", "Set-Location", "Set-Variable", "Set-ItemProperty")
+
+
+# --- what statements would do -------------------------------------------------------------------------------
+
+
+class Survey:
+    """What statements would do. `changes`: the lines that change something, or leave; `sets`: their variables.
+
+    `hands`: they hand something on. `jumps`: they leave a loop or a function, besides.
+    """
+
+    def __init__(self, shell: Shell, scope: Scope, seen: frozenset[int] = frozenset(), about: str = "") -> None:
+        """`about`: what is done to this key, or below it, does not count."""
+        self.shell = shell
+        self.about = about
+        self.scope = scope
+        self.seen = seen
+        self.changes: dict[tuple[int, str], Location] = {}
+        self.jumps: dict[str, tuple[int, str]] = {}
+        self.sets: set[str] = set()
+        self.parameters = {"_", "psitem", "args", "input"} if seen else set()
+        self.hands = False
+        self._loops = self._depth = 0
+        self._surveyed: dict[int, tuple[set[str], Survey]] = {}
+
+    def of(self, doubt: Doubt) -> Survey:
+        self.source: Compiler = doubt.source
+        for node in doubt.nodes:
+            self._walk(node, hands=True)
+        return self
+
+    def _inner(self, seen: frozenset[int]) -> Survey:
+        inner = Survey(self.shell, self.scope, seen)
+        inner._depth = self._depth + 1
+        return inner
+
+    def _place(self, node: Node) -> tuple[int, str]:
+        """The line of a node, and how it is written there."""
+        return self.source.line(node[1]), side_effects.written(self.source, node)
+
+    def _change(self, node: Node) -> None:
+        self.changes.setdefault(self._place(node), self.source.location(node[1]))
+
+    def _each(self, nodes: Iterable[Any] | None, *, hands: bool) -> None:
+        self._depth += 1
+        for node in nodes or ():
+            self._walk(node, hands=hands)
+        self._depth -= 1
+
+    def _walk(self, node: Any, *, hands: bool = False) -> None:
+        if not isinstance(node, tuple) or len(node) < 2 or not isinstance(node[0], str) or not isinstance(node[1], int):
+            if isinstance(node, tuple | list):
+                self._each(node, hands=False)
+            return
+        kind, _, *parts = node
+        match kind:
+            case "function":
+                body = parts[1][4], *parts[1][3].values()
+                if any(self._inner(self.seen).of(Doubt(self.source, nodes)).changes for nodes in body):
+                    self._change(node)
+            case "nothing" | "const" | "number":
+                self.hands = self.hands or (hands and kind in ("const", "number"))
+            case "pipeline" | "background":
+                for place, element in enumerate(parts[0]):
+                    last = place == len(parts[0]) - 1
+                    if element[0] == "command":
+                        self._command(element, hands=hands and last, piped=place > 0)
+                    else:
+                        self._walk(element, hands=hands and last)
+            case "assign" | "change":
+                self._target(parts[0])
+                self._each(parts[1:], hands=False)
+            case "chain":
+                self._each(parts[1:], hands=hands)
+            case "if":
+                for condition, body in parts[0]:
+                    self._walk(condition)
+                    self._each(body, hands=hands)
+                self._each(parts[1], hands=hands)
+            case "while" | "for" | "do" | "foreach" | "switch":
+                self._loops += 1
+                if kind == "foreach":
+                    self.sets.add(parts[1].lower())
+                self._walk_bodies(parts[1:], hands=hands)
+                self._loops -= 1
+            case "try":
+                self._each(parts[0], hands=hands)
+                for _, body in parts[1]:
+                    self._each(body, hands=hands)
+                self._each(parts[2], hands=hands)
+            case "break" | "continue" if not self._loops:
+                self.jumps.setdefault("loop", self._place(node))
+            case "return" | "exit" | "throw":
+                self._each(parts, hands=hands and kind == "return")
+                self.jumps.setdefault("function" if kind == "return" else "script", self._place(node))
+            case "cast" if parts[0].lower() == "void":
+                self._walk(parts[1])
+            case "cast" if parts[0].lower() == "ref":
+                self._target(parts[1])
+            case "call":
+                self._call(node)
+                self.hands = self.hands or hands
+            case "block":
+                self.parameters |= {"_", "psitem", "args", *(parameter[2].lower() for parameter in parts[0][2])}
+                self._each(parts[0][4], hands=hands)
+                self._each(parts[0][3].values(), hands=hands)
+            case _:
+                self.hands = self.hands or (hands and kind not in ("break", "continue"))
+                self._each(parts, hands=False)
+
+    def _walk_bodies(self, parts: Sequence[Any], *, hands: bool) -> None:
+        """What a loop has: lists are statements, or the clauses of a switch."""
+        for part in parts:
+            if isinstance(part, list):
+                for each in part:
+                    if isinstance(each, tuple) and len(each) == 2 and isinstance(each[1], list):
+                        self._each(each[1], hands=hands)
+                    else:
+                        self._walk(each, hands=hands)
+            else:
+                self._walk(part)
+
+    def _target(self, node: Any) -> None:
+        """What is assigned to: a variable, or what belongs to one."""
+        while isinstance(node, tuple) and node[0] in ("member", "index", "cast", "paren", "call"):
+            if node[0] == "member" and node[3][0] == "const" and node[3][2].lower() in side_effects.SETTABLE:
+                self._change(node)
+            node = node[3] if node[0] == "cast" else node[2]
+        if isinstance(node, tuple) and node[0] == "var":
+            self.sets.add(node[2].lower())
+        elif isinstance(node, tuple) and node[0] == "array":
+            for each in node[2]:
+                self._target(each)
+
+    def _call(self, node: Node) -> None:
+        _, _, of, name, given, _ = node
+        called = name[2].lower() if name[0] == "const" and isinstance(name[2], str) else ""
+        if called in builtin_methods.MUTATING:
+            self._target(of)
+        elif side_effects.method_may_change(node):
+            self._change(node)
+        self._each((of, *given), hands=False)
+
+    def _command(self, node: Node, *, hands: bool, piped: bool) -> None:
+        _, _, _, name, given, _ = node
+        parts = [part for _, _, *what in given for part in what if isinstance(part, tuple)]
+        called = side_effects.value_of(name, self._variable)
+        own = None if type(called) is Unknown else self.scope.function(text_of(called).lower())
+        if own is not None and self._depth > _DEEPEST:  # not analyzed, so it may change anything
+            self._change(node)
+            self.hands = self.hands or hands
+        elif own is not None:
+            self._function(own, hands=hands)
+        elif name[0] == "block":
+            self._walk(name, hands=hands)
+        else:
+            known = "" if type(called) is Unknown else text_of(called)
+            words = [side_effects.value_of(part, self._variable) for part in parts]
+            if side_effects.node_may_change(self.shell, node, self._variable, piped=piped) and not self._is_about(
+                words
+            ):
+                self._change(node)
+            if side_effects.may_move_to_key(self.shell, side_effects.cmdlet_name(known), words):
+                self.sets.add(_LOCATION)
+            self.hands = self.hands or (hands and ALIASES.get(known.lower(), known) not in _SILENT)
+        self._each(parts, hands=hands)
+
+    def _is_about(self, words: list[Any]) -> bool:
+        """Whether a command only makes the key that is asked about, or sets values in it."""
+        texts = [word for word in words if isinstance(word, str)]
+        joined = [f"{one}\\{other}" for one, other in pairwise(texts)]  # New-Item PARENT -Name KEY
+        keys = (key_of(self.shell, text.replace("HKLM\\", "HKLM:\\")) for text in (*texts, *joined))
+        return bool(self.about) and any(key is not None and str(key).lower().startswith(self.about) for key in keys)
+
+    def _function(self, code: Code, *, hands: bool) -> None:
+        """A function is surveyed again only if more of its variables may hold anything than the last time."""
+        if code.number in self.seen:
+            self.hands = self.hands or hands
+            return
+        open_names = {*self.parameters, *self.sets, *(each.name.lower() for each in code.parameters)}
+        before, inner = self._surveyed.get(code.number, (set(), None))
+        if inner is None or not open_names <= before:
+            open_names |= before
+            inner = self._inner(self.seen | {code.number})
+            inner.parameters |= open_names
+            inner._surveyed = self._surveyed
+            self._surveyed[code.number] = open_names, inner.of(code.whole)
+        self.changes.update(inner.changes)
+        self.sets |= {name for name in inner.sets if name.startswith(("script:", "global:"))}
+        self.hands = self.hands or (hands and inner.hands)
+        if "script" in inner.jumps:
+            self.jumps.setdefault("script", inner.jumps["script"])
+
+    def _variable(self, name: str) -> Any:
+        """The value that a variable would have there, as far as that is known without running anything."""
+        changed = name.lower() in self.sets or name.lower() in self.parameters
+        return side_effects.ANYTHING if changed else self.shell.variable(name, self.scope)
+
+
+def text_of_any(value: Any) -> Any:
+    """A value as a text, or what it holds that is not known."""
+    held = held_in(value)
+    return held if held is not None else text_of(value)
+
+
+def held_in(value: Any) -> Unknown | None:
+    """What is not known in a value."""
+    if type(value) is Unknown:
+        return value
+    return next((each for each in value if type(each) is Unknown), None) if isinstance(value, list) else None
+
+
+# --- what is not run ----------------------------------------------------------------------------------------
+
+
+def leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, after: int | None) -> None:
+    """Do not run these statements, and go on at `after`."""
+    if after is not None:
+        _hand_over(shell, frame, after)
+    _leave_out(shell, frame, unknown, doubt, frame.outs[-1])
+
+
+def _hand_over(shell: Shell, frame: Run, to: int) -> None:
+    """Jump over steps whose changes have been surveyed."""
+    shell.evidence_of(frame.code.whole.source).hand_over(frame.points_before(to))
+    frame.at = to
+
+
+def only_makes(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt) -> bool:
+    """Whether statements only make what is missing, if it is: `if (!(Test-Path KEY)) { New-Item KEY }`.
+
+    Then it is the same in the end, whatever the answer; they run as if only that were there which the scenario lists.
+    """
+    if not unknown.about or not unknown.among or not doubt.first:
+        return False
+    ways = [Doubt(doubt.source, doubt.nodes[: doubt.first]), Doubt(doubt.source, doubt.nodes[doubt.first :])]
+    if not unknown.among[0]:
+        ways.reverse()
+    taken, other = (Survey(shell, frame.scope, about=unknown.about).of(way) for way in ways)
+    left = Survey(shell, frame.scope).of(ways[1])
+    sets = taken.sets | other.sets
+    return not (taken.changes or left.changes or taken.jumps or left.jumps or sets - {"null", unknown.about})
+
+
+def _leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, out: Any, own: Code | None = None) -> None:
+    """`own`: the function or script block whose statements these are; its parameters may hold anything."""
+    unknown = Unknown(unknown.why)
+    found = Survey(shell, frame.scope, frozenset() if own is None else frozenset({own.number}))
+    found.parameters |= {each.name.lower() for each in own.parameters} if own is not None else set()
+    found.of(doubt)
+    shell.evidence_of(doubt.source).hand_over(doubt.points)
+    places: dict[tuple[int, str], Location | None] = dict(found.changes)
+    for jump, place in found.jumps.items():
+        if not _jump(shell, frame, unknown, jump):
+            places.setdefault(place)
+    _forget(shell, frame, found, unknown)
+    if found.hands:
+        shell.write([unknown], out)
+    for line, text in sorted(places, reverse=True):
+        shell.pass_over(line, text, prefixed("whether it runs", unknown.why), places[line, text])
+
+
+def _forget(shell: Shell, frame: Run, found: Survey, unknown: Unknown) -> None:
+    """Whatever the surveyed statements would have set is unknown from now on."""
+    for name in sorted(found.sets - {_LOCATION}):
+        frame.scope.variables[name.rpartition(":")[2]] = unknown
+    if _LOCATION in found.sets:
+        forget_location(shell, unknown.why)
+
+
+def _jump(shell: Shell, frame: Run, unknown: Unknown, what: str) -> bool:
+    """Leave a loop or a function that changes nothing: whatever it comes to is not known. False: it does."""
+    if what == "loop":
+        place = next((at for at in reversed(range(len(frame.open))) if frame.open[at][0] == "loop"), None)
+        if place is None:
+            return False
+        _, target, depth, outs, more = frame.open[place]
+        found = Survey(shell, frame.scope).of(more[2])
+        if found.changes or set(found.jumps) - {"loop"}:
+            return False
+        del frame.open[place + 1 :]
+        _hand_over(shell, frame, target)
+        del frame.values[depth:]
+        del frame.outs[outs:]
+    elif what == "function" and frame.scope is not shell.root and len(frame.outs) == 1:
+        found = Survey(shell, frame.scope).of(frame.code.whole)
+        if found.changes or "script" in found.jumps:
+            return False
+        _hand_over(shell, frame, len(frame.code.steps))
+        frame.open = [each for each in frame.open if each[0] in ("under", "remote")]
+        found.hands = True
+    else:
+        return False
+    _forget(shell, frame, found, unknown)
+    if found.hands:
+        shell.write([unknown], frame.outs[-1])
+    return True
+
+
+def end_here(shell: Shell, why: str) -> None:
+    """Run nothing more of the script, and say what would come first."""
+    left = next_change(shell, shell.line())
+    shell.prove()  # the command that shuts the node down
+    shell.abandon_all(why)
+    if left is not None:
+        shell.pass_over(*left, why)
+
+
+def next_change(shell: Shell, line: int) -> tuple[int, str] | None:
+    """The first line below one, and what stands there, that would change something."""
+    later = [place for place in Survey(shell, shell.root).of(shell.code.whole).changes if place[0] > line]
+    return min(later, default=None)
+
+
+def behind(shell: Shell, frame: Run) -> tuple[int, str] | None:
+    """The first change among the statements that a code has not come to."""
+    return min(_later(shell, frame), default=None)
+
+
+def _later(shell: Shell, frame: Run) -> dict[tuple[int, str], Location]:
+    source, offset = frame.code.whole.source, frame.code.offsets[frame.at - 1]
+    later = [node for node in frame.code.whole.nodes if node[1] > offset]
+    return Survey(shell, frame.scope).of(Doubt(source, later)).changes
+
+
+def leave_behind(shell: Shell, frame: Run, why: str = "") -> None:
+    """Say what a script that another one has called would have changed, had it not ended before, and not well."""
+    left = behind(shell, frame)
+    if left is not None:
+        why = why or f"the called script exits with code {shell.status} before it reaches this command"
+        shell.pass_over(*left, stopped(why), _later(shell, frame)[left])
+
+
+# --- commands -----------------------------------------------------------------------------------------------
+
+
+def held(stage: Stage, item: Any) -> Unknown | None:
+    """What a command is given that is not known, and that matters to it."""
+    if type(item) is Unknown:
+        return item
+    given = (value for name, value in stage.given.items() if name.lstrip("*") not in _TO_THE_SHELL)
+    return next((found for value in given if (found := held_in(value)) is not None), None)
+
+
+def depends(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
+    """A command does not run, since what it would do is not known: nor is what it would hand on."""
+    paths = [stage.given[name] for name in ("Path", "LiteralPath") if name in stage.given]
+    if side_effects.may_move_to_key(shell, stage.does, paths or [unknown]):
+        forget_location(shell, unknown.why)
+    unknown = Unknown(unknown.why)
+    why = prefixed("its effect", unknown.why)
+    blocks = [value.code for value in stage.given.values() if isinstance(value, Block)]
+    if stage.does == "function":
+        assert stage.where is not None
+        shell.evidence[stage.call.source].hand_over(stage.call.point)
+        stage.waiting = ()
+        _leave_out(shell, shell.run_frame(), unknown, stage.where.whole, stage.out, stage.where)
+        return
+    if stage.does == "ForEach-Object" and type(item) is Unknown:
+        process = stage.given.get("Process")
+        if isinstance(process, Block):
+            stage.waiting = tuple(code for code in stage.waiting if code is not process.code)
+            _leave_out(shell, shell.run_frame(), unknown, process.code.whole, stage.out, process.code)
+            return
+        name = text_of_any(process)
+        if type(name) is Unknown or builtin_methods.may_be_changing_method(name):
+            shell.pass_over(stage.call.line, stage.call.text, why)
+    elif _may_change(shell, stage, item, blocks):
+        shell.pass_over(stage.call.line, stage.call.text, why)
+    else:
+        stage.harmless = True
+    pipeline_coverage.miss_blocks(shell, stage, stage.waiting, prefixed("whether it runs", unknown.why))
+    if stage.does not in _SILENT:
+        shell.write([unknown], stage.out)
+
+
+def _may_change(shell: Shell, stage: Stage, item: Any, blocks: Sequence[Code]) -> bool:
+    """Whether a cmdlet with an unknown argument could change something."""
+    if stage.does in side_effects.RUNS_BLOCKS and blocks:
+        return any(code.whole.points & shell.evidence_of(code.whole.source).suspects for code in blocks)
+    given = [
+        (name, one) for name, value in stage.given.items() if not name.startswith("*") for one in values.each(value)
+    ]
+    piped = [] if item is NOTHING else [("", item)]
+    return side_effects.command_may_change(shell, stage.does, [*piped, *given], piped=False)
+
+
+def method(shell: Shell, unknown: Unknown, name: str, given: Sequence[Any], text: str) -> Any:
+    """A method of what is not known, or one that is given such a thing."""
+    unknown = Unknown(unknown.why)
+    blocks = [value for value in given if isinstance(value, Block)]
+    for block in blocks:
+        _leave_out(shell, shell.run_frame(), unknown, block.code.whole, None, block.code)
+    if not (blocks and name.lower() == "foreach") and name.lower() not in builtin_methods.PURE:
+        shell.pass_over(shell.line(), text, prefixed("its effect", unknown.why))
+    return unknown
+
+
+THEN = {"left behind": leave_behind}
+"""What is said later of what has ended."""

@@ -1,0 +1,142 @@
+"""The cmdlets that hold objects against one another: `Sort-Object`, `Group-Object`, `Compare-Object`.
+
+Sources:  the page of each (Microsoft.PowerShell.Utility); recorded answers of the shell.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable
+from typing import Any
+
+from failsim.shells.powershell.runtime import members, operators, values
+from failsim.shells.powershell.runtime.binding import BINDING, cmdlet
+from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import CUSTOM, Array, Block, Table, Thing, Trouble, each, text_of, truth
+
+
+def _wanted(stage: Stage) -> list[Any]:
+    return [] if stage.given.get("Property") is None else each(stage.given["Property"])
+
+
+def _with_keys(shell: Shell, stage: Stage) -> None:
+    """Go on once it is known what `-Property` makes of each object: a block has to run for that."""
+    keys: list[list[list[Any]]] = []
+    blocks = []
+    for item in stage.kept:
+        keys.append([])
+        for wanted in _wanted(stage) or [None]:
+            name = wanted.get("Expression") or wanted.get("e") if isinstance(wanted, Table) else wanted
+            found: list[Any] = []
+            if isinstance(name, Block):
+                blocks.append(Then("call block", [name, item, found]))
+            else:
+                found.append(item if name is None else members.get(item, text_of(name)))
+            keys[-1].append(found)
+    shell.frames += [Then("keyed", [stage, keys]), *reversed(blocks)]
+
+
+def _keyed_then(shell: Shell, stage: Stage, keys: list[list[list[Any]]]) -> None:
+    plain = ([values.collected(found) if found else None for found in key] for key in keys)
+    rows = list(zip(plain, stage.kept, strict=True))
+    shell.write((_sorted if stage.does == "Sort-Object" else _grouped)(stage, rows), stage.out)
+
+
+def _sorted(stage: Stage, rows: list[Any]) -> list[Any]:
+    signs = [-1 if _descends(one, stage) else 1 for one in _wanted(stage) or [None]]
+
+    def compare(one: Any, other: Any) -> int:
+        orders = (sign * _order(left, right) for sign, left, right in zip(signs, one[0], other[0], strict=True))
+        return next(filter(None, orders), 0)
+
+    rows.sort(key=functools.cmp_to_key(compare))
+    return [
+        row[1] for at, row in enumerate(rows) if not (at and stage.given.get("Unique")) or compare(rows[at - 1], row)
+    ]
+
+
+def _descends(wanted: Any, stage: Stage) -> bool:
+    for key, value in wanted.pairs() if isinstance(wanted, Table) else ():
+        if text_of(key).lower().startswith(("a", "d")):
+            return truth(value) is text_of(key).lower().startswith("d")
+    return bool(stage.given.get("Descending"))
+
+
+def _order(one: Any, other: Any) -> int:
+    try:
+        return -operators.order(other, one)  # the earlier of two says in which type they are compared
+    except Trouble:
+        return operators.order_texts(values.within(one), values.within(other))
+
+
+def _grouped(stage: Stage, rows: list[Any]) -> list[Any]:
+    groups = Table()
+    for key, item in rows:
+        name = ", ".join(map(text_of, key))
+        if not groups.has(name):
+            groups.put(name, (key, Array()))
+        groups.get(name)[1].append(item)
+    if stage.given.get("AsHashTable"):
+        by_name = stage.given.get("AsString")
+        return [
+            Table(
+                (name if by_name or isinstance(key[0], Thing) else key[0], items)
+                for name, (key, items) in groups.pairs()
+            )
+        ]
+    kind, keeps = "Microsoft.PowerShell.Commands.GroupInfo", not stage.given.get("NoElement")
+    return [
+        Thing(
+            kind,
+            (("Count", len(items)), ("Name", name), ("Group", items if keeps else Array()), ("Values", Array(key))),
+        )
+        for name, (key, items) in groups.pairs()
+    ]
+
+
+def _compare(shell: Shell, stage: Stage) -> None:
+    """What only one side has; an object is matched once. Raises Trouble."""
+    if any(isinstance(name, Block | Table) for name in _wanted(stage)):
+        raise Trouble("NotFollowed", "calculated properties in Compare-Object are not supported")
+    given, names = stage.given, [text_of(name) for name in _wanted(stage)]
+    sides = given.get("ReferenceObject"), given.get("DifferenceObject", stage.kept)
+    if any(side is None for side in sides):
+        raise Trouble("ParameterArgumentValidationError", "Cannot bind argument because it is null.", BINDING)
+
+    def said(item: Any) -> list[tuple[str, Any]]:
+        return [(name, members.get(item, name)) for name in names] or [("InputObject", item)]
+
+    def key(item: Any) -> list[str]:
+        return ["" if isinstance(one, Thing) and one.kind == CUSTOM else text_of(one).lower() for _, one in said(item)]
+
+    left, equal, right = each(sides[0]), [], []
+    keys = [key(item) for item in left]
+    for item in each(sides[1]):
+        if (own := key(item)) in keys:
+            equal.append(left.pop(keys.index(own)))
+            keys.remove(own)
+        else:
+            right.append(item)
+    found = {"==": equal} if given.get("IncludeEqual") else {}
+    found |= {} if given.get("ExcludeDifferent") else {"=>": right, "<=": left}
+    rows = [Thing(CUSTOM, (*said(item), ("SideIndicator", side))) for side, items in found.items() for item in items]
+    shell.write(rows, stage.out)
+
+
+CMDLETS = (
+    cmdlet("Sort-Object", "Property", "Descending Unique Stable", "Property"),
+    cmdlet("Group-Object", "Property", "NoElement AsHashTable AsString", "Property"),
+    cmdlet(
+        "Compare-Object",
+        "ReferenceObject DifferenceObject Property",
+        "IncludeEqual ExcludeDifferent",
+        "ReferenceObject DifferenceObject",
+    ),
+)
+FINISH: dict[str, Callable[[Shell, Stage], None]] = {
+    "Sort-Object": _with_keys,
+    "Group-Object": _with_keys,
+    "Compare-Object": _compare,
+}
+THEN: dict[str, Callable[..., None]] = {"keyed": _keyed_then}

@@ -1,0 +1,149 @@
+"""All cmdlets that are known, by what they do with an object that comes to them, and when no more come.
+
+Each module has those of its subject: `objects`, `saying`, `variables`, `remote` the language's own, `provider` and
+`paths` the registry's, `clusters`, `services` and `computers` the cluster's.
+Here are those that only show, log or keep something, and those that look at what is not simulated.
+`programs` has what is no cmdlet.
+
+Sources:  the pages of the cmdlets of Microsoft.PowerShell.Core, Utility and Management.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from failsim.commands.harmless_cmdlets import LOOKING, QUIET
+from failsim.commands.side_effects import is_harmless, may_change
+from failsim.scenario.unsupported import explained
+from failsim.shells.powershell.library import (
+    computers,
+    conversion,
+    dotnet_registry,
+    failover,
+    files,
+    host,
+    jobs,
+    methods,
+    native,
+    objects,
+    output,
+    paths,
+    registry,
+    remoting,
+    scripts,
+    services,
+    sorting,
+    validation,
+    variables,
+)
+from failsim.shells.powershell.runtime.binding import Cmdlet, arguments
+from failsim.shells.powershell.runtime.frames import Stage
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import Trouble, Unknown, each, text_of
+from failsim.shells.reasons import Reason
+
+__all__ = ["BEGIN", "CMDLETS", "FINISH", "LOOKING", "OWN_BINDING", "QUIET", "TAKE", "THEN"]
+
+OWN_BINDING = frozenset({"Where-Object", "Write-Output", "Write-Host", *QUIET, *LOOKING})
+"""Cmdlets that take their arguments as they come."""
+
+CMDLETS: dict[str, Cmdlet] = {
+    known.name.lower(): known
+    for known in (
+        *map(Cmdlet, (*QUIET, *LOOKING)),
+        *objects.CMDLETS,
+        *sorting.CMDLETS,
+        *host.CMDLETS,
+        *variables.CMDLETS,
+        *remoting.CMDLETS,
+        *scripts.CMDLETS,
+        *jobs.CMDLETS,
+        *native.CMDLETS,
+        *files.CMDLETS,
+        *conversion.CMDLETS,
+        *registry.CMDLETS,
+        *paths.CMDLETS,
+        *failover.CMDLETS,
+        *services.CMDLETS,
+        *computers.CMDLETS,
+    )
+}
+
+
+Take = Callable[[Shell, Stage, Any], None]
+
+
+def _if_allowed(take: Take, shell: Shell, stage: Stage, item: Any) -> None:
+    """Run a cmdlet that is harmless only with some arguments, and report it if it has others."""
+    words: list[str | None] = []
+    for kind, name, value, _ in arguments(shell, stage.call):
+        words += [f"-{name}"] if kind in ("parameter", "named") else []
+        if kind != "parameter":
+            words.append(None if any(type(item) is Unknown for item in each(value)) else text_of(value))
+    stage.harmless = is_harmless(stage.does, words, declared=shell.surroundings.inputs.harmless)
+    if stage.harmless:
+        take(shell, stage, item)
+        return
+    shell.prove()
+    why = Reason(*explained(stage.does, f"{stage.does} is not supported with these arguments"))
+    shell.pass_over(stage.call.line, stage.call.text.partition("\n")[0].rstrip(), why)
+    _look_up(shell, stage, item)
+
+
+def _swallow(_: Shell, __: Stage, ___: Any) -> None:
+    """What goes to the screen, to a file or nowhere."""
+
+
+def _look_up(shell: Shell, stage: Stage, _: Any) -> None:
+    """What it finds is not known, nor how much of it."""
+    if not stage.kept:
+        stage.kept = [True]
+        shell.write([native.found_by(stage.does)], stage.out)
+
+
+BEGIN = {**objects.BEGIN, **host.BEGIN, **variables.BEGIN}
+TAKE: dict[str, Take] = {
+    **dict.fromkeys(QUIET, _swallow),
+    **dict.fromkeys(LOOKING, _look_up),
+    "Get-Content": native.content,
+    **output.TAKE,
+    **jobs.TAKE,
+    **objects.TAKE,
+    **host.TAKE,
+    **variables.TAKE,
+    **remoting.TAKE,
+    **scripts.TAKE,
+    **native.TAKE,
+    **files.TAKE,
+    **conversion.TAKE,
+    **registry.TAKE,
+    **paths.TAKE,
+    **failover.TAKE,
+    **services.TAKE,
+    **computers.TAKE,
+}
+TAKE |= {name: partial(_if_allowed, TAKE[name]) for name in (*QUIET, *LOOKING) if may_change(name)}
+FINISH = {**objects.FINISH, **sorting.FINISH, **files.FINISH, **conversion.FINISH, **output.FINISH}
+THEN: dict[str, Callable[..., None]] = {
+    "nothing": lambda _: None,
+    "job": lambda _, _number: None,
+    "status": lambda shell, status: setattr(shell, "status", status),
+    "throw": lambda shell, record: shell.leave(("error", record, True)),
+    "fail": lambda shell, *trouble: shell.leave(("error", shell.record(Trouble(*trouble)), False)),
+    "write": lambda shell, items, out: shell.write(items, out),
+    **objects.THEN,
+    **sorting.THEN,
+    **host.THEN,
+    **methods.THEN,
+    **dotnet_registry.THEN,
+    **paths.THEN,
+    **registry.THEN,
+    **failover.THEN,
+    **services.THEN,
+    **native.THEN,
+    **remoting.THEN,
+    **validation.THEN,
+}
+"""What is done when the frames above are over, or the world has answered."""

@@ -1,0 +1,74 @@
+"""`[ValidateRange(1, 60)]` and its like: a function does not run with what they refuse.
+
+Sources:  about_Functions_Advanced_Parameters.
+Assumed:  what is not known here passes.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+from failsim.shells.powershell.library import scripts
+from failsim.shells.powershell.runtime.binding import BINDING
+from failsim.shells.powershell.runtime.compiler import Parameter
+from failsim.shells.powershell.runtime.frames import Run, Then
+from failsim.shells.powershell.runtime.parameters import refused
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import Assumed, Trouble, Unclear, Unknown, each, truth
+
+_HOLDS = {
+    "set": "$_ -in @(GIVEN)",
+    "range": "$low, $high = GIVEN; $low -le $_ -and $high -ge $_",
+    "length": "$low, $high = GIVEN; $low -le $_.Length -and $high -ge $_.Length",
+    "pattern": "$_ -match (GIVEN)",
+    "script": "& GIVEN",
+    "notnull": "$null -ne $_",
+    "notnullorempty": "$null -ne $_ -and ($_ -isnot [string] -or $_.Length)",
+}
+"""What each attribute asks of a value, in PowerShell."""
+
+_ATTRIBUTE = re.compile(
+    rf"\[\s*Validate({'|'.join(_HOLDS)})\s*\((.*?)(?:,\s*\w+\s*=[^{{}}]*)?\)\s*\]", re.I | re.DOTALL
+)
+
+
+def validate(shell: Shell, parameter: Parameter, value: Any, line: int) -> None:
+    """Have a value looked at before whatever is on the frames runs. Raises Trouble."""
+    said = "".join(parameter.attributes).lower()
+    items = each(value)
+    empty = value is None or (parameter.kind and (not items or any(one == "" for one in items)))
+    if parameter.mandatory and empty and "[allow" not in said:
+        raise refused(f"the argument for mandatory parameter -{parameter.name} is empty")
+    if value == [] and "notnullorempty" in said:
+        raise refused(f"the argument for -{parameter.name} must not be empty")
+    count = re.search(r"validatecount\(\s*(\d{1,9})\s*,\s*(\d{1,9})", said)
+    if count is not None and not int(count[1]) <= len(items) <= int(count[2]):
+        raise refused(f"-{parameter.name} requires {count[1]} to {count[2]} values")
+    for found in filter(None, map(_ATTRIBUTE.fullmatch, parameter.attributes)):
+        test = _HOLDS[found[1].lower()]
+        if re.search(r"IgnoreCase\s*=\s*\$false|Options\s*=\s*\W?None", found[0], re.IGNORECASE):
+            test = test.replace("-in", "-cin").replace("-match", "-cmatch")
+        block = scripts.block(test.replace("GIVEN", found[2].strip()), line)
+        for item in items:
+            if type(item) not in (Unknown, Assumed):
+                holds: list[Any] = []
+                shell.frames.append(Then("validated", [parameter.name, holds, found[1].lower() == "pattern"]))
+                shell.call_block(block, item, holds, own=True)
+
+
+def _validated_then(_: Shell, name: str, said: list[Any], is_pattern: bool) -> None:
+    unknown = next((one for one in said if type(one) is Unknown), None)
+    if unknown is not None and is_pattern:  # the value is known, so the pattern is unsupported or exceeds a limit
+        raise Unclear(unknown)
+    if unknown is None and not (said and truth(said[-1])):
+        raise Trouble("ParameterArgumentValidationError", f"Cannot validate argument on parameter '{name}'.", BINDING)
+
+
+def _assign_then(shell: Shell, frame: Run, name: str, kind: str | None) -> None:
+    """The value on the stack has passed the attributes of its variable."""
+    frame.values[-1] = shell.assign(name, frame.values[-1], kind, frame.scope)
+
+
+THEN: dict[str, Callable[..., None]] = {"validated": _validated_then, "assign": _assign_then}

@@ -1,0 +1,205 @@
+"""The cmdlets that make objects and variables, or tell what there is.
+
+Sources:  the page of each (Microsoft.PowerShell.Core and Utility).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from failsim.commands.cmdlet_specs import ALIASES
+from failsim.shells.powershell.runtime import operators, statics
+from failsim.shells.powershell.runtime.binding import arguments, cmdlet
+from failsim.shells.powershell.runtime.frames import Scope, Stage
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    OPAQUE,
+    Table,
+    Thing,
+    Trouble,
+    Unclear,
+    Unknown,
+    collected,
+    each,
+    text_of,
+)
+from failsim.shells.reasons import prefixed
+from failsim.shells.windows_defaults import is_program
+
+# --- objects and variables ----------------------------------------------------------------------------------
+
+
+def _new_object(shell: Shell, stage: Stage, _: Any) -> None:
+    given = stage.given.get("ArgumentList")
+    if "ComObject" in stage.given:
+        name = text_of(stage.given["ComObject"])
+        shell.write([Unknown(f"depends on the COM object {name}, which is not simulated")], stage.out)
+        return
+    made = statics.made(text_of(stage.given.get("TypeName", "PSObject")), each(given) if given is not None else [])
+    properties = stage.given.get("Property")
+    if "*" in stage.given or type(properties) is Unknown:
+        made = Unknown("depends on New-Object arguments that are unknown or not supported")
+    elif properties is not None and not (isinstance(properties, Table) and isinstance(made, Thing)):
+        raise Trouble("NotFollowed", "New-Object -Property is not supported for this type")
+    elif properties is not None:
+        for key, value in properties.pairs():
+            if text_of(key).lower() != "pstypename" and not made.has(OPAQUE):
+                made.put(text_of(key), value)
+    shell.write([made], stage.out)
+
+
+def _add_member(shell: Shell, stage: Stage, item: Any) -> None:
+    to = stage.given.get("InputObject") if item is NOTHING else item
+    name = stage.given.get("NotePropertyName", stage.given.get("Name"))
+    value, kind = stage.given.get("NotePropertyValue", stage.given.get("Value")), stage.given.get("MemberType")
+    more = kind if isinstance(kind, Table) else stage.given.get("NotePropertyMembers")
+    if isinstance(kind, str) and kind.lower() != "noteproperty":
+        short = "Value" not in stage.given  # `Add-Member NAME VALUE`
+        unsupported = Unknown(f"depends on Add-Member -MemberType {kind}, which is not supported")
+        name, value = (kind, name) if short else (name, unsupported)
+    if type(name) is Unknown or type(more) is Unknown or "*" in stage.given or not isinstance(to, Thing | Unknown):
+        raise Trouble("NotFollowed", "Add-Member is not supported with these arguments")
+    if isinstance(to, Thing):
+        if name is not None and to.has(text_of(name)) and not stage.given.get("Force"):
+            shell.complain(Trouble("MemberAlreadyExists", f"A member '{text_of(name)}' already exists."), stage.action)
+        elif name is not None:
+            to.put(text_of(name), value)
+        for key, value in more.pairs() if isinstance(more, Table) else ():
+            to.put(text_of(key), value)
+    if stage.given.get("PassThru"):
+        shell.write([to], stage.out)
+
+
+def _names(stage: Stage) -> list[str]:
+    """The variables that a cmdlet changes. Raises Trouble unless it is certain which, and how."""
+    given = stage.given
+    try:
+        names = [text_of(name).lower() for name in each(given.get("Name"))]
+        options = " ".join(text_of(given.get(name)) for name in ("*", "Option", "Scope")).lower()
+    except Unclear as unclear:
+        raise Trouble("NotFollowed", prefixed("the name of the variable", unclear.value.why)) from None
+    wild = stage.does not in _REMOVING and any(mark in name for name in names for mark in "*?[")
+    if "allscope" in options or "private" in options or wild or "Name" not in given:
+        raise Trouble("NotFollowed", f"{stage.does} is not supported with these arguments")
+    return [] if given.get("WhatIf") else names
+
+
+def _set_variable(shell: Shell, stage: Stage, item: Any) -> None:
+    stage.kept += [] if item is NOTHING else [item]
+    for name in _names(stage):
+        scope = _scope(shell, stage)
+        unchanged = scope.variables.get(name) if stage.does == "Set-Variable" else None
+        value = stage.given.get("Value", collected(stage.kept) if stage.kept else unchanged)
+        _set(shell, stage, scope, name, value)
+        if stage.given.get("PassThru"):
+            shell.write([Thing("PSVariable", (("Name", name), ("Value", value)))], stage.out)
+
+
+def _set(shell: Shell, stage: Stage, scope: Scope, name: str, value: Any) -> None:
+    if stage.does == "New-Variable" and name in scope.variables and not stage.given.get("Force"):
+        shell.complain(Trouble("VariableAlreadyExists", f"A variable with name '{name}' already exists."), stage.action)
+        return
+    if stage.given.get("Force"):
+        scope.variables.pop(f"*constant {name}", None)
+    is_global = text_of(stage.given.get("Scope")).lower() == "global"
+    shell.assign(f"global:{name}" if is_global else name, value, scope=scope)
+    if any(word in text_of(stage.given.get("Option")).lower() for word in ("readonly", "constant")):
+        scope.variables[f"*constant {name}"] = True
+
+
+def _scope(shell: Shell, stage: Stage) -> Scope:
+    """The one that `-Scope` names: 1 is the caller's."""
+    scope, named = shell.run_frame().scope, text_of(stage.given.get("Scope")).lower()
+    for _ in range(int(named[:3]) if named.isdecimal() else 0):
+        scope = scope.outer or scope
+    return scope.root if named in ("script", "global") else scope
+
+
+def _strict_mode(shell: Shell, stage: Stage, _: Any) -> None:
+    given = next((text_of(value) for _, _, value, _ in arguments(shell, stage.call) if value is not None), "")
+    shell.run_frame().scope.variables["*strict"] = {"": 0, "1": 1, "2": 2}.get(given[:1], 3)
+
+
+def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
+    name = text_of(stage.given.get("Name"))
+    if "Name" not in stage.given or any(mark in name for mark in "*?["):
+        shell.write([Unknown("depends on the full list of variables, which is unknown")], stage.out)
+        return
+    value = shell.variable(name, _scope(shell, stage))
+    holder = _scope(shell, stage).holder(name.lower())
+    elsewhere = "Scope" in stage.given and holder not in (None, _scope(shell, stage))
+    if elsewhere or (value is None and holder is None):
+        text = f"Cannot find a variable with the name '{name}'."
+        shell.complain(
+            Trouble("VariableNotFound", text, "System.Management.Automation.ItemNotFoundException"), stage.action
+        )
+        return
+    shell.write(
+        [value if stage.given.get("ValueOnly") else Thing("PSVariable", (("Name", name), ("Value", value)))], stage.out
+    )
+
+
+def _begin_remove(_: Shell, stage: Stage) -> None:
+    _names(stage)  # an unknown argument would otherwise only keep it from running
+
+
+def _remove_variable(shell: Shell, stage: Stage, _: Any) -> None:
+    scope, patterns = _scope(shell, stage), [operators.wildcard(name) for name in _names(stage)]
+    for name in [name for name in scope.variables if any(pattern.fullmatch(name) for pattern in patterns)]:
+        if name.startswith("*") or (f"*constant {name}" in scope.variables and not stage.given.get("Force")):
+            continue
+        scope.variables.pop(f"*constant {name}", None)
+        if stage.does == "Remove-Variable":
+            scope.variables.pop(name, None)
+            scope.kinds.pop(name, None)
+        else:
+            shell.assign(name, None, scope=scope)
+
+
+def _module(shell: Shell, stage: Stage, _: Any) -> None:
+    """`Get-Module`, `Get-Command`: what is asked for is there, if Windows or the cluster has it."""
+    from failsim.shells.powershell.library.table import CMDLETS as ALL  # noqa: PLC0415 - it has these
+
+    found: list[Any] = []
+    for name in map(text_of, each(stage.given.get("Name", "*"))):
+        own = shell.run_frame().scope.function(name.lower()) is not None
+        command = own or ALIASES.get(name.lower(), name).lower() in ALL or is_program(name)
+        there = command if stage.does == "Get-Command" else name.lower() in _MODULES
+        thing = Thing("CommandInfo" if stage.does == "Get-Command" else "ModuleInfo", (("Name", name),), name)
+        why = f"depends on whether {name} is installed on the server, which is unknown"
+        found.append(thing if there else Unknown(why, among=() if "*" in name else (None, thing)))
+    shell.write(found, stage.out)
+
+
+_MODULES = ("failoverclusters", "microsoft.powershell.management", "microsoft.powershell.utility")
+"""Modules that a node of a cluster has on which scripts use its cmdlets."""
+
+
+_REMOVING = ("Remove-Variable", "Clear-Variable")
+BEGIN = dict.fromkeys(_REMOVING, _begin_remove)
+CMDLETS = (
+    cmdlet("New-Object", "TypeName ArgumentList Property ComObject", "Strict", "TypeName ArgumentList"),
+    cmdlet(
+        "Add-Member",
+        "InputObject MemberType Name Value SecondValue NotePropertyName NotePropertyValue NotePropertyMembers TypeName",
+        "PassThru Force",
+        "MemberType Name Value",
+    ),
+    cmdlet("Set-Variable", "Name Value Scope Option Description", "Force PassThru", "Name Value"),
+    cmdlet("New-Variable", "Name Value Scope Option Description", "Force PassThru", "Name Value"),
+    cmdlet("Get-Variable", "Name Scope", "ValueOnly", "Name"),
+    *(cmdlet(name, "Name Scope", "Force", "Name") for name in _REMOVING),
+    cmdlet("Get-Module", "Name", "ListAvailable All Refresh", "Name"),
+    cmdlet("Get-Command", "Name", "All", "Name"),
+)
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+    "New-Object": _new_object,
+    "Add-Member": _add_member,
+    **dict.fromkeys(("Set-Variable", "New-Variable"), _set_variable),
+    "Set-StrictMode": _strict_mode,
+    "Get-Variable": _get_variable,
+    **dict.fromkeys(_REMOVING, _remove_variable),
+    **dict.fromkeys(("Get-Module", "Get-Command"), _module),
+}

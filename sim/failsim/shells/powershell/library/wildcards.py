@@ -1,0 +1,59 @@
+"""Wildcards in registry paths: `-Path` stands for every key that matches, `-LiteralPath` and a piped key do not.
+
+Sources:  about_Wildcards, about_Path_Syntax.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from failsim.commands.requests import Listing, QueryKey, Target
+from failsim.registry import KeyPath, physical
+from failsim.shells import protocol
+from failsim.shells.powershell.runtime import operators
+from failsim.shells.powershell.runtime.frames import Stage
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import Thing
+
+_WILDCARD = re.compile(r"[*?\[]")
+
+
+def has_wildcards(path: Any) -> bool:
+    """Whether a path or a name is a pattern."""
+    return not isinstance(path, Thing) and _WILDCARD.search(str(path)) is not None
+
+
+def is_pattern(stage: Stage, path: Any, key: KeyPath) -> bool:
+    """Whether a cmdlet expands this path, which names `key`."""
+    return "LiteralPath" not in stage.given and not isinstance(path, Thing) and has_wildcards(key)
+
+
+def root_of(pattern: KeyPath) -> KeyPath:
+    """The key above the first wildcard."""
+    return KeyPath(pattern.names[: next(at for at, name in enumerate(pattern.names) if has_wildcards(name))])
+
+
+def query(pattern: KeyPath, *, recurse: bool = False) -> QueryKey:
+    """The query whose answer has every key that may match. `recurse`: and all keys below those."""
+    root = root_of(pattern)
+    return QueryKey(Target(physical(root)), recurse=recurse or len(pattern) > len(root) + 1, listing=Listing.CHILDREN)
+
+
+def matches(shell: Shell, pattern: KeyPath) -> tuple[list[protocol.Thing], KeyPath | None]:
+    """The keys that match, from the answer to `query`, and a key in which there may be more; None: there are none."""
+    answer, around, root = shell.answer, shell.surroundings, root_of(pattern)
+    assert answer is not None
+    if answer.error:
+        return [], None if around.has_key(root, shell.here) is False else root
+    wanted = [operators.wildcard(name) for name in pattern.names[len(root) :]]
+    found, searched = [], [root]
+    for thing in answer.things:
+        key = KeyPath.parse(thing.properties["Path"])
+        names = key.names[len(root) :]
+        if len(names) <= len(wanted) and all(one.fullmatch(name) for one, name in zip(wanted, names, strict=False)):
+            if len(names) == len(wanted):
+                found.append(thing)
+            else:
+                searched.append(key)
+    return found, next((key for key in searched if around.has_more(key, shell.here)), None)

@@ -1,0 +1,1 @@
+"""The PowerShell runtime: values, operators, scopes and the compiler."""

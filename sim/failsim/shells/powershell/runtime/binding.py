@@ -1,0 +1,105 @@
+"""The arguments of a command in a script: splatting, default values, and binding errors in PowerShell's words.
+
+Sources:  about_Splatting, about_Parameters_Default_Values, about_Preference_Variables ($WhatIfPreference).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from fnmatch import fnmatchcase
+from typing import Any
+
+from failsim.commands import binding
+from failsim.commands.arguments import Code
+from failsim.commands.binding import COMMON, COMMON_SWITCHES, BindingError
+from failsim.commands.cmdlet_specs import Cmdlet, cmdlet
+from failsim.shells.powershell.runtime.frames import Invocation
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import Block, Dashed, Table, Trouble, Unknown, full_name, text_of, truth
+
+__all__ = ["BINDING", "COMMON", "COMMON_SWITCHES", "Cmdlet", "arguments", "bind", "cmdlet"]
+
+BINDING = "System.Management.Automation.ParameterBindingException"
+
+Argument = tuple[str, str, Any, str | None]
+"""`value`, `named`, `parameter` or `rest`, the name, the value, and how a number is written."""
+
+
+def arguments(shell: Shell, call: Invocation) -> Iterator[Argument]:
+    """The arguments of a command, with what is splatted taken apart."""
+    for kind, name, value, written in call.arguments:
+        if kind != "splat":
+            yield kind, name, value, written
+            continue
+        spread = shell.variable(name)
+        if isinstance(spread, Table):
+            yield from (("named", text_of(key), each, None) for key, each in spread.pairs())
+        elif isinstance(spread, list):
+            for each in spread:
+                yield ("parameter", each.strip("-:"), None, None) if type(each) is Dashed else ("value", "", each, None)
+        elif spread is not None:
+            yield "value", "", spread, None
+
+
+def bind(shell: Shell, call: Invocation, wanted: Cmdlet) -> dict[str, Any]:
+    """The arguments by the names of their parameters, including common ones such as `WhatIf`. Raises Trouble.
+
+    `*NAME` holds the source text of a number. `*` holds an Unknown if a given parameter is not modelled.
+    """
+    try:
+        bound = binding.bind(wanted, [_argument(*each) for each in arguments(shell, call)])
+    except BindingError as error:
+        raise Trouble(error.code.value, _message(wanted, error), BINDING) from None
+    given: dict[str, Any] = {}
+    for name, argument in bound.given.items():
+        switch = name in wanted.switches or name in COMMON_SWITCHES.values()
+        given[name] = truth(argument.value) if switch else argument.value
+        if argument.text is not None and not switch:
+            given[f"*{name}"] = argument.text
+    for typed, value in defaults(shell, wanted.name):
+        default = wanted.spellings.get(typed) or (COMMON | COMMON_SWITCHES).get(typed)
+        if default is not None and default not in given and (wanted.confirms or default != "WhatIf"):
+            given = {default: value} | given
+            bound.unmodelled += [] if binding.is_modelled(wanted, default) else [default]
+    if wanted.confirms and "WhatIf" not in given and truth(shell.variable("whatifpreference")):
+        given["WhatIf"] = True
+    if bound.unmodelled:
+        given["*"] = Unknown(
+            f"depends on the -{bound.unmodelled[0]} parameter of {wanted.name}, which is not supported"
+        )
+    return given
+
+
+def _argument(kind: str, name: str, value: Any, written: str | None) -> binding.Argument:
+    if kind == "parameter":
+        return binding.Argument(name)
+    if kind == "rest":
+        return binding.Argument("", name)
+    return binding.Argument(name if kind == "named" else "", value, written, block=isinstance(value, Block))
+
+
+def _message(wanted: Cmdlet, error: BindingError) -> str:
+    """A binding error as PowerShell words it."""
+    typed, value, names = error.argument.name, error.argument.value, " -".join(error.parameters)
+    match error.code:
+        case Code.UNKNOWN_PARAMETER:
+            return f"A parameter cannot be found that matches parameter name '{typed}'."
+        case Code.AMBIGUOUS_PARAMETER:
+            return f"Parameter cannot be processed because the parameter name '{typed}' is ambiguous: -{names}."
+        case Code.DUPLICATE_PARAMETER:
+            return f"Cannot bind parameter because parameter '{names}' is specified more than once."
+        case Code.MISSING_VALUE:
+            return f"Missing an argument for parameter '{names}'. Specify a parameter and try again."
+        case Code.EXTRA_ARGUMENT:
+            return f"A positional parameter cannot be found that accepts argument '{text_of(value)}'."
+    kind = "System.String" if names in wanted.strings else "System.Management.Automation.SwitchParameter"
+    return f"Cannot convert '{full_name(value)}' to the type '{kind}' required by parameter '{names}'."
+
+
+def defaults(shell: Shell, command: str) -> Iterator[tuple[str, Any]]:
+    """What `$PSDefaultParameterValues` has for a command, by the parameters' names in small letters."""
+    table = shell.variable("psdefaultparametervalues")
+    for key, value in table.pairs() if isinstance(table, Table) and not table.get("Disabled") else ():
+        pattern, _, name = text_of(key).lower().partition(":")
+        if fnmatchcase(command.lower(), pattern):
+            yield name, value

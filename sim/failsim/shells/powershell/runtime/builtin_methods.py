@@ -1,0 +1,445 @@
+"""The methods of texts, arrays, tables, dates and objects, as far as they ask nobody.
+
+Sources:  about_Methods, about_Arrays, about_Hash_Tables, the pages of the types of .NET that scripts
+          use; recorded answers of the shell.
+"""
+
+from __future__ import annotations
+
+import functools
+import re
+from collections.abc import Callable
+from typing import Any
+
+from failsim.commands import harmless_methods
+from failsim.shells.powershell.runtime import dates, members, operators, values
+from failsim.shells.powershell.runtime.enumerations import Member
+from failsim.shells.powershell.runtime.formatting import number
+from failsim.shells.powershell.runtime.members import MORE, WRITABLE, not_known
+from failsim.shells.powershell.runtime.values import (
+    CUSTOM,
+    KEYS,
+    NOTHING,
+    Array,
+    Assumed,
+    Block,
+    Char,
+    Date,
+    Growing,
+    Table,
+    Thing,
+    Trouble,
+    Unclear,
+    Unknown,
+    convert,
+    text_of,
+)
+
+
+def call(of: Any, name: str, given: list[Any]) -> Any:
+    """`$of.name(...)`, of a method that asks nobody. Raises Trouble."""
+    try:
+        found = _called(of, name, given)
+    except Unclear as unclear:
+        if name.lower() not in PURE:
+            raise
+        return Unknown(unclear.value.why)
+    assumed = next((each for each in (of, *given) if type(each) is Assumed), None)
+    if assumed is None or not isinstance(of, str):
+        return found
+    return Unknown(assumed.why) if isinstance(found, bool | int) else values.supposed(found, assumed)
+
+
+def _called(of: Any, name: str, given: list[Any]) -> Any:
+    low = name.lower()
+    if of is None:
+        raise Trouble("InvokeMethodOnNull", "You cannot call a method on a null-valued expression.")
+    if low == "gettype":
+        return Thing(
+            "System.RuntimeType",
+            (("Name", values.type_name(of)), ("FullName", values.full_name(of))),
+            values.full_name(of),
+        )
+    if low == "equals" and len(given) == 1:
+        return _same(of, given[0]) or (isinstance(of, int | float) and _is_number(given[0]) and of == given[0])
+    if low == "compareto" and len(given) == 1:
+        return operators.order(of, given[0], cased=True)
+    if low == "gethashcode":
+        return Unknown("depends on method .GetHashCode(), which is not supported")
+    if low in ("item", "get_item", "chars") and len(given) == 1 and isinstance(of, Table | list | str):
+        return members.at(of, given[0])
+    if isinstance(of, Table):
+        _check_table(of, low, given)
+    tables: tuple[tuple[type | tuple[type, ...], dict[str, Callable[..., Any]]], ...] = (
+        (str, _TEXT),
+        (Table, _TABLE),
+        (Growing, _GROWING),
+        (list, _ARRAY),
+        (Date, _DATE),
+        (Thing, _THING),
+    )
+    for kind, methods in tables:
+        if isinstance(of, kind) and low in methods:
+            return applied(methods[low], name, given, of)
+    if low == "tostring":
+        if given and isinstance(of, int | float) and not isinstance(of, bool):
+            return number(of, text_of(given[0]))
+        return (
+            Unknown(f"depends on a format string for [{values.type_name(of)}], which is not supported")
+            if given
+            else text_of(of)
+        )
+    if isinstance(of, list):
+        return _call_each(of, name, given)
+    if low in harmless_methods.ON_ANY_OBJECT and not isinstance(of, Thing | Table):
+        return Unknown(f"depends on method .{name}() of [{values.type_name(of)}], which is not supported")
+    raise _no_method(of, name)
+
+
+def applied(method: Callable[..., Any], name: str, given: list[Any], *of: Any) -> Any:
+    """The result of a library method. Arguments that it does not take are not guessed at. Raises Trouble."""
+    unsupported = Trouble("NotFollowed", f"method .{name}() is not supported with these arguments")
+    if any(isinstance(each, Block) for each in given) and name.lower() not in MUTATING:
+        raise unsupported
+    try:
+        return method(*of, *given)
+    except (TypeError, AttributeError):
+        raise unsupported from None
+    except (ValueError, IndexError, OverflowError):
+        text = f'Exception calling "{name}" with "{len(given)}" argument(s).'
+        raise Trouble("MethodException", text, "System.Management.Automation.MethodInvocationException") from None
+
+
+def _is_number(value: Any) -> bool:
+    return isinstance(value, int | float) and not isinstance(value, bool)
+
+
+def _same(one: Any, other: Any) -> bool:
+    """`Object.Equals` converts nothing: 1 is not '1'. Raises Unclear."""
+    if isinstance(one, Thing) and one.kind == CUSTOM:
+        return one is other
+    kinds = {values.type_name(each) if type(each) is not Assumed else "String" for each in (one, other)}
+    return operators.equal(one, other, True) and len(kinds) == 1
+
+
+def _check_table(table: Table, method: str, given: list[Any]) -> None:
+    """Raises Trouble for a call that the table refuses, and Unclear for a question that it cannot answer."""
+    if table.ordered and method in ("containskey", "containsvalue", "clone"):
+        raise _no_method(table, method)
+    if method in ("containskey", "contains", "add", "remove", "set_item") and given[:1] == [None]:
+        raise Trouble("ArgumentNullException", "Key cannot be null.", "System.ArgumentNullException")
+    if table.unknown is not None and method in PURE:
+        raise Unclear(table.unknown)
+
+
+def _call_each(of: list[Any], name: str, given: list[Any]) -> Any:
+    """A method that an array has not is called on its elements."""
+    if not of or name.lower() in _GROWING:  # an array has these, but its size is fixed
+        raise _no_method(of, name)
+    return values.collected([result for item in of for result in values.each(call(item, name, given))])
+
+
+def _no_method(of: Any, name: str) -> Trouble:
+    return Trouble(
+        "MethodNotFound",
+        f"Method invocation failed because [{values.full_name(of)}] does not contain a method named '{name}'.",
+    )
+
+
+def _split(text: str, *by: Any) -> Array:
+    if by and isinstance(by[0], list) and any(len(text_of(mark)) > 1 for mark in by[0]):  # whole strings separate
+        if len(by) != 2:
+            raise TypeError
+        pieces = re.split("|".join(re.escape(text_of(mark)) for mark in by[0] if mark), text)
+        return Array((piece for piece in pieces if piece or text_of(by[1]).lower() in ("none", "0")), "string")
+    options = [each for each in by[1:] if not isinstance(each, str) or len(each) > 1]
+    marks = by[0] if by else None
+    chars = "".join(map(text_of, marks)) if isinstance(marks, list) else text_of(marks)
+    chars += "".join(each for each in by[1:] if isinstance(each, str) and len(each) == 1)
+    parts = re.split(f"[{re.escape(chars)}]", text) if chars else re.split(r"\s", text)
+    most = next((each for each in options if isinstance(each, int)), 0)
+    if 0 < most < len(parts):
+        start = sum(len(part) + 1 for part in parts[: most - 1])
+        parts = [*parts[: most - 1], text[start:]]
+    if any(
+        "removeempty" in text_of(each).lower() or each == 1
+        for each in options
+        if not isinstance(each, int) or most != each
+    ):
+        parts = [part for part in parts if part]
+    return Array(parts, "string")
+
+
+def _substring(text: str, start: Any, length: Any = None) -> str:
+    first = convert("int", start)
+    last = len(text) if length is None else first + convert("int", length)
+    if first < 0 or last > len(text) or last < first:
+        raise Trouble(
+            "ArgumentOutOfRangeException",
+            'Exception calling "Substring": "Index and length must refer to a location within the string."',
+            "System.Management.Automation.MethodInvocationException",
+        )
+    return text[first:last]
+
+
+def _replace(text: str, old: Any, new: Any) -> str:
+    if not text_of(old):
+        raise ValueError
+    return text.replace(text_of(old), text_of(new))
+
+
+def _strip(side: str) -> Callable[..., str]:
+    def strip(text: str, *chars: Any) -> str:
+        given = "".join(text_of(item) for each in chars for item in values.each(each))
+        return str(getattr(text, side)(given or None))
+
+    return strip
+
+
+def _pad(side: str) -> Callable[..., str]:
+    def pad(text: str, width: Any, char: Any = " ") -> str:
+        length = convert("int", width)
+        if length > operators.LONGEST:
+            raise operators.TooMuch
+        return str(getattr(text, side)(length, text_of(char)))
+
+    return pad
+
+
+def cased(text: Any, more: tuple[Any, ...]) -> str:
+    """A string for comparing: in lowercase if the further argument, a StringComparison or `$true`, says so."""
+    if not more:
+        return text_of(text)
+    how = more[0] if isinstance(more[0], bool) else convert("StringComparison", more[0]).number % 2
+    return text_of(text).lower() if how else text_of(text)
+
+
+def _index_of(text: str, part: Any, *more: Any) -> int:
+    """Numbers are the start and the count; a StringComparison may follow."""
+    limits = [each for each in more if _is_number(each)]
+    how = more[len(limits) :]
+    start = limits[0] if limits else 0
+    if not 0 <= start <= len(text):
+        raise ValueError
+    return cased(text, how).find(cased(part, how), start, start + limits[1] if len(limits) > 1 else None)
+
+
+def _text(text: str, *form: Any) -> Any:
+    if form and isinstance(text, Member):
+        return (
+            str(text.number)
+            if text_of(form[0]).lower() == "d"
+            else Unknown("depends on a format string for an enum, which is not supported")
+        )
+    return str(text)
+
+
+_TEXT: dict[str, Callable[..., Any]] = {
+    "split": _split,
+    "replace": _replace,
+    "substring": _substring,
+    "toupper": lambda text: text.upper(),
+    "tolower": lambda text: text.lower(),
+    "toupperinvariant": lambda text: text.upper(),
+    "tolowerinvariant": lambda text: text.lower(),
+    "trim": _strip("strip"),
+    "trimstart": _strip("lstrip"),
+    "trimend": _strip("rstrip"),
+    "padleft": _pad("rjust"),
+    "padright": _pad("ljust"),
+    "contains": lambda text, part, *more: cased(part, more) in cased(text, more),
+    "startswith": lambda text, part, *more: cased(text, more).startswith(cased(part, more)),
+    "endswith": lambda text, part, *more: cased(text, more).endswith(cased(part, more)),
+    "indexof": _index_of,
+    "lastindexof": lambda text, part: text.rfind(text_of(part)),
+    "insert": lambda text, place, part: _substring(text, 0, place) + text_of(part) + _substring(text, place),
+    "remove": lambda text, place, count=None: (
+        _substring(text, 0, place) + ("" if count is None else _substring(text, place + count))
+    ),
+    "tochararray": lambda text: Array((Char(char) for char in text), "char"),
+    "tostring": _text,
+    "normalize": lambda text: text,
+    "clone": lambda text: text,
+}
+
+
+def _add_entry(table: Table, key: Any, value: Any) -> Any:
+    if table.has(key):
+        raise Trouble("ArgumentException", f"Item has already been added. Key in dictionary: '{text_of(key)}'")
+    table.put(key, value)
+    return NOTHING
+
+
+def _remove_entry(table: Table, key: Any) -> Any:
+    had = table.has(key)
+    table.drop(key)
+    return (table.unknown or had) if table.generic else NOTHING
+
+
+_TABLE: dict[str, Callable[..., Any]] = {
+    "containskey": lambda table, key: table.has(key),
+    "contains": lambda table, key: table.has(key),
+    "containsvalue": lambda table, wanted: any(_same(value, wanted) for _, value in table.pairs()),
+    "add": _add_entry,
+    "remove": _remove_entry,
+    "set_item": lambda table, key, value: table.put(key, value) or NOTHING,
+    "clear": lambda table: table.clear() or NOTHING,
+    "clone": lambda table: Table(table.pairs(), cased=table.cased),
+    "getenumerator": lambda table: Array(entries(table)),
+}
+
+
+def entries(table: Table) -> Array:
+    """Its pairs, as a pipeline hands them on."""
+    return Array(
+        Thing("System.Collections.DictionaryEntry", (("Name", key), ("Key", key), ("Value", value)))
+        for key, value in table.pairs()
+    )
+
+
+def _grow(items: list[Any], more: list[Any]) -> Any:
+    items.extend(more)
+    if len(items) > operators.LONGEST:
+        raise operators.TooMuch
+    return NOTHING
+
+
+def _add(items: Growing, item: Any) -> Any:
+    _grow(items, [item if not items.of or type(item) is Unknown else convert(items.of, item)])
+    return NOTHING if items.of else len(items) - 1
+
+
+def _insert(items: Growing, place: int, item: Any) -> Any:
+    if not 0 <= place <= len(items):
+        raise IndexError
+    items.insert(place, item)
+    return NOTHING
+
+
+def _add_range(items: Growing, more: Any) -> Any:
+    if type(more) is Unknown:  # not even their number is known
+        raise Unclear(more)
+    return _grow(items, values.each(more))
+
+
+def place_of(items: list[Any], wanted: Any) -> int:
+    kind = getattr(items, "of", "")
+    wanted = convert(kind, wanted) if isinstance(items, Growing) and kind else wanted
+    return next((at for at, item in enumerate(items) if _same(item, wanted)), -1)
+
+
+def _drop(items: Growing, wanted: Any) -> Any:
+    place = place_of(items, wanted)
+    if place >= 0:
+        del items[place]
+    return place >= 0 if items.of else NOTHING
+
+
+_ARRAY: dict[str, Callable[..., Any]] = {
+    "contains": lambda items, wanted: place_of(items, wanted) >= 0,
+    "indexof": place_of,
+    "getvalue": lambda items, place: items[place],
+    "clone": lambda items: (
+        Array(items, "object" if items.of == KEYS else items.of) if type(items) is Array else Growing(items)
+    ),
+    "getenumerator": lambda items: Array(items),  # noqa: PLW0108 - it takes no other argument
+    "getupperbound": lambda items, _: len(items) - 1,
+    "tostring": values.full_name,
+}
+_GROWING: dict[str, Callable[..., Any]] = {
+    "add": _add,
+    "addrange": _add_range,
+    "remove": _drop,
+    "removeat": lambda items, place: items.__delitem__(place) or NOTHING,
+    "insert": _insert,
+    "clear": lambda items: items.clear() or NOTHING,
+    "toarray": lambda items: Array(items, items.of or "object"),
+    "sort": lambda items: items.sort(key=functools.cmp_to_key(operators.order)) or NOTHING,
+    "reverse": lambda items: items.reverse() or NOTHING,
+}
+
+
+def _later(unit: int) -> Callable[[Date, Any], Date]:
+    return lambda date, count: Date(date.at + round(values.as_number(count) * unit))
+
+
+_DATE: dict[str, Callable[..., Any]] = {
+    "addmilliseconds": _later(1000),
+    "addseconds": _later(1_000_000),
+    "addminutes": _later(60_000_000),
+    "addhours": _later(3_600_000_000),
+    "adddays": _later(86_400_000_000),
+    "add": lambda date, span: Date(date.at + span.length),
+    "subtract": operators.subtract,
+    "tostring": lambda date, form="MM/dd/yyyy HH:mm:ss", *_: dates.written(date, text_of(form)),
+    "toshortdatestring": lambda date: dates.written(date, "d"),
+    "tolongdatestring": lambda date: dates.written(date, "D"),
+    "tolongtimestring": lambda date: dates.shown(date, "T"),
+    "toshorttimestring": lambda date: dates.shown(date, "t"),
+    "touniversaltime": lambda date: date,
+    "tolocaltime": lambda date: date,
+}
+
+
+def _value_of(key: Thing, name: Any, default: Any = None, *options: Any) -> Any:
+    found = key.get("*raw" if any(text_of(each).lower().startswith("donotexpand") for each in options) else "*values")
+    wanted = text_of(name).lower()
+    if isinstance(found, Table) and found.has(wanted):
+        return found.get(wanted)
+    return not_known(key, text_of(name)) if key.has(MORE) else default
+
+
+def _kind_of(key: Thing, name: Any) -> str:
+    kinds = key.get("*kinds")
+    if not isinstance(kinds, Table) or not kinds.has(text_of(name)):
+        raise Trouble("IOException", "The specified registry key does not exist.", "System.IO.IOException")
+    return text_of(kinds.get(text_of(name)))
+
+
+def _names_of(key: Thing) -> Any:
+    """The names of its values; the default value has an empty one here."""
+    if key.has(MORE):
+        return not_known(key, "values")
+    held = key.get("*values")
+    return Array((text_of(name) for name, _ in held.pairs()) if isinstance(held, Table) else (), "string")
+
+
+def _is_in_role(who: Thing, role: Any) -> Any:
+    """Whoever runs the script is an administrator (assumed)."""
+    administrators = re.search("admin|544", text_of(role), re.IGNORECASE) is not None
+    return administrators or Unknown(f"depends on whether the user is a member of {text_of(role)}, which is unknown")
+
+
+_THING: dict[str, Callable[..., Any]] = {
+    "isinrole": _is_in_role,
+    "getvalue": _value_of,
+    "getvaluekind": _kind_of,
+    "getvaluenames": _names_of,
+    "getsubkeynames": lambda key: keys if type(keys := key.get("*keys")) is Unknown else Array(keys or (), "string"),
+    **dict.fromkeys(("close", "dispose"), lambda key: key.put(WRITABLE, False) or NOTHING),
+    "flush": lambda _: NOTHING,
+    "refresh": lambda _: NOTHING,
+}
+
+
+MUTATING = frozenset([*_GROWING, "append", "appendline", "appendformat", "set_item"]) - {"toarray"}
+"""Methods that change the object that they are called on."""
+OF_LISTS = frozenset([*_ARRAY, *_GROWING, "gettype", "equals", "gethashcode", "item", "get_item"])
+"""Methods of a list itself. Any other is called on each element."""
+PURE = frozenset([*_TEXT, *_ARRAY, *_DATE, *_THING, *_TABLE, *harmless_methods.ON_ANY_OBJECT]) - MUTATING
+"""Methods that only compute."""
+
+_PROPERTIES = re.compile(
+    r"\w*(?:name|names|id|path|node|nodes|group|type|address|version|size|time|date|count|line|string)|"
+    r"state|status|value|values|key|keys|length|property|properties|caption|description|message|exception|groups"
+)
+_VERBS = re.compile(
+    "stop|start|kill|delete|remove|set|create|change|invoke|terminate|put|run|add|rename|move|take|bring|pause|resume|"
+    "restart|evict|drain|update|enable|disable"
+)
+
+
+def may_be_changing_method(name: str) -> bool:
+    """Whether `ForEach-Object NAME` could change something on objects whose members are not known."""
+    low = name.lower()
+    return low not in PURE and (_VERBS.match(low) is not None or _PROPERTIES.fullmatch(low) is None)

@@ -1,0 +1,254 @@
+"""What runs, as data: the frames of a script in progress, its scopes, and how all of it is copied and compared."""
+
+from __future__ import annotations
+
+import functools
+import operator
+from collections.abc import Callable
+from typing import Any
+
+from failsim.history.account import Location
+from failsim.shells.powershell.runtime.compiler import Code, Doubt
+from failsim.shells.powershell.runtime.values import Block, Date, Nothing, Span, Table
+from failsim.shells.windows_defaults import FOLDER
+
+
+class Scope:
+    """The variables and functions of a script, a function or a block; what is not here may be further out.
+
+    `kinds`: the types that variables keep. `root`: the script's own scope, where `$script:x` is.
+    """
+
+    __slots__ = ("functions", "kinds", "outer", "root", "variables")
+
+    def __init__(self, outer: Scope | None) -> None:
+        self.outer = outer
+        self.root: Scope = self if outer is None else outer.root
+        self.variables: dict[str, Any] = {}
+        self.kinds: dict[str, str] = {}
+        self.functions: dict[str, Code] = {}
+
+    def holder(self, name: str) -> Scope | None:
+        """The nearest scope that has the variable."""
+        scope: Scope | None = self
+        while scope is not None:
+            if name in scope.variables and (scope is self or f"*private {name}" not in scope.variables):
+                break
+            scope = scope.outer
+        return scope
+
+    def function(self, name: str) -> Code | None:
+        scope: Scope | None = self
+        while scope is not None:
+            if name in scope.functions:
+                return scope.functions[name]
+            scope = scope.outer
+        return None
+
+
+class Invocation:
+    """A command with its arguments, before it is known what it is. `line`: where it stands; `text`: how.
+
+    `source` identifies its text, and `point` is its entry in the inventory of that text.
+    """
+
+    __slots__ = ("arguments", "line", "location", "name", "operator", "point", "source", "text")
+
+    def __init__(self, name: Any, operator: str, arguments: list[Any], text: str, line: int) -> None:
+        self.name = name
+        self.operator = operator
+        self.arguments = arguments
+        self.text = text
+        self.line = line
+        self.location = Location(line)
+        self.source = self.point = 0
+
+
+class Stage:
+    """A command within a pipeline. `does`: the cmdlet, `function` or `program`; `given`: its arguments by parameter.
+
+    `out`: where its output goes: a list, the next stage, or None: the screen. `kept`: what it remembers from one object
+    to the next. `full`: it takes no more. `errors`: what its `-ErrorVariable` holds. `harmless`: the cmdlet has
+    found that it changes nothing that matters for the current object, such as a file instead of a key.
+
+    For the account (see `tracking`): `took`: it has had an object, or has run by itself. `proved`: it was modelled for
+    the current object. `failed`: the error that it met instead. `waiting`: the codes that it has not run yet.
+    """
+
+    __slots__ = (
+        *("action", "call", "does", "errors", "failed", "full", "given", "harmless", "kept", "out", "proved", "scope"),
+        *("took", "waiting", "where"),
+    )
+
+    def __init__(self, call: Any, out: Any) -> None:
+        self.call = call  # an Invocation; None where a method was called
+        self.out = out
+        self.does = ""
+        self.given: dict[str, Any] = {}
+        self.kept: list[Any] = []
+        self.full = False
+        self.harmless = self.took = self.proved = False
+        self.failed = ""
+        self.waiting: tuple[Code, ...] = ()
+        self.errors: list[Any] | None = None
+        self.action = ""
+        self.scope: Scope | None = None
+        self.where: Code | None = None
+
+
+class Process:
+    """What a PowerShell has for itself. `drives`: the keys where its own begin, by their names in small letters.
+
+    `scope`: what the blocks that were sent to it have set; `defaults`: its `$PSDefaultParameterValues`.
+    `location`: the default location stack, then the current location. `stacks`: the named ones, by lowercase name.
+    `stack`: the name of the one in use; empty for the default stack.
+    """
+
+    __slots__ = ("closed", "defaults", "drives", "environment", "location", "scope", "stack", "stacks")
+
+    def __init__(self) -> None:
+        self.environment: dict[str, Any] = {}
+        self.location: list[str] = [FOLDER]
+        self.stack = ""
+        self.stacks: dict[str, tuple[str, ...]] = {}
+        self.drives: dict[str, str] = {}
+        self.scope = Scope(None)
+        self.defaults = Table()
+        self.closed = False
+
+
+class Run:
+    """A code that runs: the next step, its values, where its output goes, and what is open (see `running`).
+
+    `node`: where its commands run; None: where the script does. `entered`: what `return` leaves.
+    """
+
+    __slots__ = ("at", "code", "node", "open", "outs", "process", "scope", "values")
+
+    def __init__(self, code: Code, scope: Scope, out: Any, node: str | None, process: Process) -> None:
+        self.code = code
+        self.at = 0
+        self.values: list[Any] = []
+        self.outs: list[Any] = [out]
+        self.open: list[tuple[Any, ...]] = []
+        self.scope = scope
+        self.node = node
+        self.process = process
+
+    def points_before(self, to: int) -> int:
+        """The points of the inventory that a jump to this step leaves out."""
+        return functools.reduce(operator.or_, self.code.leads_to[self.at : to], 0)
+
+
+class Pipe:
+    """A pipeline that runs: what it begins with (None: with its first command), and how far it is."""
+
+    __slots__ = ("first", "line", "phase", "stages", "well")
+
+    def __init__(self, stages: list[Stage], first: list[Any] | None, line: int) -> None:
+        self.stages = stages
+        self.first = first
+        self.phase = -len(stages)
+        self.line = line
+        self.well = True
+
+
+class Feed:
+    """Objects on their way to a stage, one after the other."""
+
+    __slots__ = ("at", "items", "to")
+
+    def __init__(self, items: list[Any], to: Any) -> None:
+        self.items = items
+        self.to = to
+        self.at = 0
+
+
+class Then:
+    """What is to be done when the frames above are over, or when the world has answered: a function by its name."""
+
+    __slots__ = ("ask", "given", "name")
+
+    def __init__(self, name: str, given: list[Any], ask: Any = None) -> None:
+        self.name = name
+        self.given = given
+        self.ask = ask
+
+
+@functools.lru_cache(None)
+def _slots(kind: Any) -> tuple[str, ...]:
+    return tuple(name for base in kind.__mro__ for name in getattr(base, "__slots__", ()))
+
+
+def copied(value: Any, known: dict[int, Any]) -> Any:
+    """The same data, independent; what was one object is one again."""
+    kind: Any = type(value)
+    if kind in _PLAIN:
+        return value
+    if kind is tuple:
+        return tuple(copied(item, known) for item in value)
+    found = known.get(id(value))
+    if found is not None:
+        return found
+    if isinstance(value, list):
+        made: Any = kind.__new__(kind)
+        known[id(value)] = made
+        made.extend(copied(item, known) for item in value)
+        for name in _slots(kind):
+            setattr(made, name, getattr(value, name))
+        return made
+    if kind is dict:
+        made = known[id(value)] = {}
+        for key, item in value.items():
+            made[key] = copied(item, known)
+        return made
+    if kind in (Code, Block, Doubt, Date, Span) or not hasattr(kind, "__slots__"):
+        return value
+    if hasattr(value, "__struct_fields__") or isinstance(value, int | float | str):
+        return value
+    if hasattr(kind, "resume"):
+        made = known[id(value)] = value.copy()
+        return made
+    made = kind.__new__(kind)
+    known[id(value)] = made
+    for name in _slots(kind):
+        setattr(made, name, copied(getattr(value, name), known))
+    return made
+
+
+_PLAIN = frozenset({int, str, bool, float, type(None), bytes, frozenset, Nothing})
+
+
+def compared(value: Any, known: dict[int, int], leaf: Callable[[Any], Any]) -> Any:
+    """What can be compared in its place: equal for data that goes on alike. `leaf` gives that of other objects."""
+    kind: Any = type(value)
+    if kind in _PLAIN:
+        return value if kind not in (bool, float) else (kind, value)
+    if kind is tuple:
+        return tuple([compared(item, known, leaf) for item in value])
+    if kind is Code:
+        return "code", value.number
+    if kind is Block:
+        return "block", value.code.number
+    if kind is Doubt:
+        return "doubt"
+    if kind in (Date, Span):
+        return kind, leaf(value.at if kind is Date else value.length)
+    found = known.get(id(value))
+    if found is not None:
+        return "again", found
+    if isinstance(value, int | float | str):
+        return kind, value
+    if isinstance(value, list):
+        known[id(value)] = len(known)
+        more = tuple(getattr(value, name) for name in _slots(kind))
+        return kind, more, tuple([compared(item, known, leaf) for item in value])
+    if kind is dict:
+        known[id(value)] = len(known)
+        return tuple([(key, compared(item, known, leaf)) for key, item in value.items()])
+    if hasattr(value, "__struct_fields__") or not hasattr(kind, "__slots__"):
+        return leaf(value)
+    known[id(value)] = len(known)
+    if hasattr(kind, "resume"):
+        return kind, value.key()
+    return kind, tuple([compared(getattr(value, name), known, leaf) for name in _slots(kind)])

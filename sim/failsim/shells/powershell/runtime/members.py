@@ -1,0 +1,343 @@
+"""What values have: properties and indexes.
+
+Sources:  about_Properties, about_Arrays, about_Hash_Tables, about_Member-Access_Enumeration; recorded answers of the
+          shell.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from failsim.registry import NATIVE
+from failsim.shells.powershell.runtime import dates, values
+from failsim.shells.powershell.runtime.enumerations import Member
+from failsim.shells.powershell.runtime.values import (
+    CUSTOM,
+    KEYS,
+    NOTHING,
+    OPAQUE,
+    Array,
+    Block,
+    Char,
+    Date,
+    Growing,
+    Int64,
+    Kind,
+    Reference,
+    Span,
+    Switch,
+    Table,
+    Thing,
+    Trouble,
+    Unclear,
+    Unknown,
+    convert,
+    text_of,
+)
+from failsim.shells.reasons import Reason, remedy_of
+
+KEY = "Microsoft.Win32.RegistryKey"
+VIEW = "*view"
+"""The property of a hive's root that says whether it was opened as 32-bit programs see it."""
+WRITABLE = "*writable"
+"""The property of a key that is open for writing."""
+NODE = "*node"
+"""The property of a key that was opened on another node: which; None: it is where the script runs."""
+
+
+def base_key(node: str | None = None, view: int = NATIVE) -> Thing:
+    """HKEY_LOCAL_MACHINE as an object of .NET."""
+    root = "HKEY_LOCAL_MACHINE"
+    return Thing(KEY, (("Name", root), (NODE, node), (VIEW, view), (WRITABLE, True)), root)
+
+
+def is_error(thrown: Any, kind: str) -> bool:
+    """Whether `catch [kind]` takes what was thrown."""
+    wanted = kind.lower().rpartition(".")[2]
+    if wanted in ("exception", "systemexception", "runtimeexception") or not isinstance(thrown, Thing):
+        return True
+    return thrown.kind.lower().rpartition(".")[2] == wanted
+
+
+# --- properties ---------------------------------------------------------------------------------------------
+
+
+def get(of: Any, name: str) -> Any:
+    """`$of.name`."""
+    low = name.lower()
+    if low in _INTRINSIC and of is not None and not (isinstance(of, Thing | Table) and of.has(name)):
+        return _intrinsic(of, low)
+    match of:
+        case None:
+            return 0 if low in ("count", "length") else None
+        case Unknown():
+            return Unknown(of.why)
+        case list():
+            if low in ("count", "length", "longlength"):
+                return of[0] if getattr(of, "of", "") == KEYS and of and type(of[0]) is Unknown else len(of)
+            return _unmodelled(of, name) if low in _OF_COLLECTIONS else _of_each(of, name)
+        case Table():
+            return of.get(name) if of.has(name) or of.unknown else _of_table(of, name)
+        case Thing():
+            return _of_thing(of, name)
+        case Member() if low == "value__":
+            return of.number
+        case str() if low == "length" and not isinstance(of, Char):
+            return len(of)
+        case Date() if low not in ("count", "length"):
+            return _of_date(of, low)
+        case Span() if low not in ("count", "length"):
+            return _of_span(of, low)
+        case Kind() if low in ("name", "fullname"):
+            return text_of(of) if low == "fullname" else text_of(of).rpartition(".")[2]
+        case Kind() | Block() if low not in ("count", "length"):
+            return _unmodelled(of, name)
+        case Switch() if low == "ispresent":
+            return of.on
+        case Reference() if low == "value":
+            return of.variables.get(of.name)
+    return 1 if low in ("count", "length") else None
+
+
+def held(of: Any, name: Any) -> Any:
+    """`$of.name` in an expression: a table's key need not be a string, and an empty pipeline's output stays that."""
+    key = name if isinstance(of, Table) and isinstance(name, int) else text_of(name)
+    if isinstance(of, Table | Thing) and of.has(key) and of.held(key) is NOTHING:  # type: ignore[arg-type]
+        return NOTHING
+    return get(of, key) if isinstance(key, str) else of.get(key)
+
+
+_INTRINSIC = ("psobject", "psbase", "psadapted", "psextended", "pstypenames")
+"""The members that every object has (about_Intrinsic_Members)."""
+_OF_COLLECTIONS = ("rank", "capacity", "isreadonly", "isfixedsize", "issynchronized", "syncroot", "comparer")
+_OWNER = "*owner"
+"""The member of an entry of `PSObject.Properties` that holds the object."""
+
+
+def _unmodelled(of: Any, name: str) -> Unknown:
+    return Unknown(f"depends on the {name} property of [{values.type_name(of)}], which is not supported")
+
+
+def _intrinsic(of: Any, name: str) -> Any:
+    if name == "pstypenames":
+        return Growing([_unmodelled(of, "PSTypeNames")], "string")
+    if name == "psobject" and isinstance(of, Thing):
+        return Thing("PSObject", (("Properties", _properties(of)), ("TypeNames", _intrinsic(of, "pstypenames"))), "")
+    if name == "psbase" and isinstance(of, Table) and of.unknown is None:
+        return Thing("PSMemberSet", ((each, _of_table(of, each)) for each in ("Count", "Keys", "Values")))
+    return _unmodelled(of, name)
+
+
+def _of_table(of: Table, name: str) -> Any:
+    """A property of the table itself."""
+    low = name.lower()
+    if low in _OF_TABLES:
+        return of.view(of_values=low == "values")
+    return _unmodelled(of, name) if low in _OF_COLLECTIONS else {"count": len(of.items), "length": 1}.get(low)
+
+
+def _of_thing(of: Thing, name: str) -> Any:
+    low = name.lower()
+    if of.has(_OWNER) and low == "value":
+        return of.get(_OWNER).get(of.get("Name"))
+    if of.has(name):
+        return of.get(name)
+    if (low == "count" or (low == "length" and not of.kind.startswith("System.IO."))) and not of.has(OPAQUE):
+        return 1 if of.kind != CUSTOM else None
+    return None if lacks(of, name) else not_known(of, name)
+
+
+_WHOLE = {
+    "PSCustomObject": "",
+    "DictionaryEntry": "",
+    "GroupInfo": "",
+    "GenericMeasureInfo": "property standarddeviation",
+    "Version": "majorrevision minorrevision",
+    "ErrorRecord": "pipelineiterationinfo psmessagedetails",
+    "RegistryKey": "subkeycount valuecount view handle property pspath psparentpath pschildname psdrive psprovider "
+    "psiscontainer",
+}
+"""The types whose properties are all known here, with those of them that may be missing from the model."""
+WHOLE = "*whole"
+"""The property of an object that has no more than it was handed on with."""
+MORE = "*more"
+"""The property of a key's values that names the key where it has more than a scenario lists."""
+
+
+def lacks(of: Thing, name: str) -> bool:
+    """Whether the real object certainly has no such property."""
+    unmodelled = "" if of.has(WHOLE) else _WHOLE.get(of.kind.rpartition(".")[2])
+    return not (of.has(name) or of.has(MORE) or unmodelled is None or name.lower() in unmodelled.split())
+
+
+def not_known(of: Thing, name: str) -> Unknown:
+    """A property that an object has, and that is not modelled."""
+    what = of.get(MORE) or (not of.has(OPAQUE) and text_of(of)) or of.kind.rpartition(".")[2]
+    return Unknown(Reason(f"depends on the property '{name}' of {what}, which is unknown", remedy_of(what)))
+
+
+_OF_TABLES = ("keys", "values")
+
+
+def _of_each(items: list[Any], name: str) -> Any:
+    """The property of every element that has it."""
+    found: list[Any] = []
+    for item in items:
+        if isinstance(item, list):
+            found += values.each(_of_each(item, name))
+            continue
+        hidden = isinstance(item, Thing) and not lacks(item, name)
+        hidden = hidden or name.lower() in _INTRINSIC or (isinstance(item, Table) and item.unknown is not None)
+        if isinstance(item, Thing | Table) and not item.has(name) and not hidden and name.lower() not in _OF_TABLES:
+            continue
+        if isinstance(item, str | int | float) and name.lower() != "length":
+            continue
+        if isinstance(item, int | float):
+            value: Any = 1
+        else:
+            value = get(item, name)
+        found += value if isinstance(value, list) else [value]
+    return NOTHING if not items else None if not found else values.collected(found)
+
+
+def _properties(of: Thing) -> Array:
+    kind = "PSNoteProperty"
+    said = (("MemberType", "NoteProperty"),) if of.kind == CUSTOM else ()
+    return Array(
+        (Thing(kind, (("Name", name), ("Value", value), *said, (_OWNER, of)), name) for name, value in of.pairs()), kind
+    )
+
+
+def _of_date(of: Date, name: str) -> Any:
+    if name in ("year", "month", "day", "dayofyear", "dayofweek") and dates.is_today(of):
+        return Unknown(dates.DAY)
+    moment = dates.when(of)
+    whole = {
+        "year": moment.year, "month": moment.month, "day": moment.day, "hour": moment.hour, "minute": moment.minute,
+        "second": moment.second, "millisecond": moment.microsecond // 1000, "dayofyear": moment.timetuple().tm_yday,
+    }  # fmt: skip
+    if name in whole:
+        return whole[name]
+    if name == "dayofweek":
+        return convert("DayOfWeek", moment.isoweekday() % 7)
+    if name == "timeofday":
+        return Span(of.at % 86_400_000_000)
+    if name == "date":
+        return Date(of.at - of.at % 86_400_000_000)
+    return Int64(of.at * 10) if name == "ticks" else _unmodelled(of, name)
+
+
+def _of_span(of: Span, name: str) -> Any:
+    units = {
+        "days": 86_400_000_000,
+        "hours": 3_600_000_000,
+        "minutes": 60_000_000,
+        "seconds": 1_000_000,
+        "milliseconds": 1000,
+    }
+    whole = name.removeprefix("total")
+    if whole not in units:
+        return _unmodelled(of, name)
+    if name.startswith("total"):
+        return int(of.length) / units[whole]
+    above = {"days": 10**18, "hours": 24, "minutes": 60, "seconds": 60, "milliseconds": 1000}[whole]
+    return abs(int(of.length)) // units[whole] % above * (-1 if int(of.length) < 0 else 1)
+
+
+_OF_WINDOWS = ("windowtitle", "foregroundcolor", "backgroundcolor", "buffersize", "windowsize", "cursorposition")
+"""Properties of the console window."""
+
+
+def put(of: Any, name: str, value: Any) -> None:
+    """`$of.name = value`. Raises Trouble, and Unclear for an unknown object, on which it could have any effect."""
+    match of:
+        case Table():
+            of.put(name, value)
+        case Reference() if name.lower() == "value":
+            of.variables[of.name] = value
+        case Thing() if of.has(_OWNER) and name.lower() == "value":
+            if of.get(_OWNER).kind != CUSTOM:
+                raise Trouble("NotFollowed", "setting a property through PSObject.Properties is not supported")
+            of.get(_OWNER).put(of.get("Name"), value)
+            of.put(name, value)
+        case Thing() if of.kind == "PSVariable":
+            raise Trouble("NotFollowed", "changing a variable through Get-Variable is not supported")
+        case Thing() if of.has(OPAQUE):
+            """Its state is not modelled."""
+        case Thing() if of.has(name):
+            of.put(name, value)
+        case Thing() if not lacks(of, name):
+            raise Unclear(not_known(of, name))
+        case list():
+            raise Trouble(
+                "Refused", f"cannot set the {name} property on an array; use 'foreach' to set it on each element"
+            )
+        case Unknown():
+            if name.lower() not in _OF_WINDOWS:
+                raise Unclear(of)
+        case _:
+            text = (
+                f"The property '{name}' cannot be found on this object. Verify that the property exists and can be set."
+            )
+            raise Trouble("PropertyNotFound", text)
+
+
+def at(of: Any, index: Any) -> Any:
+    """`$of[index]`. Raises Trouble."""
+    if of is None:
+        raise Trouble("NullArray", "Cannot index into a null array.")
+    if index is None:
+        raise Trouble("NullArrayIndex", "Index operation failed; the array index evaluated to null.")
+    if isinstance(of, Table):
+        if isinstance(index, list):
+            return Array(of.get(key) for key in index)
+        if of.ordered and isinstance(index, int) and not of.has(index):
+            found = list(of.pairs())
+            return found[index][1] if -len(found) <= index < len(found) else None
+        return of.held(index)
+    if isinstance(of, Array) and of.of == KEYS:  # it has no indexer, so it counts as one object
+        return of if index in (0, -1) else None
+    if isinstance(of, Array) and of.of in ("Group", "PSNoteProperty") and isinstance(index, str):
+        return next((item for item in of if item.get("Name").lower() == index.lower()), None)
+    if isinstance(index, list):
+        return Array(item for each in index if (item := at(of, each)) is not None)
+    if isinstance(of, str | list):
+        place = convert("int", index)
+        if not -len(of) <= place < len(of):
+            return None
+        return Char(of[place]) if isinstance(of, str) else of[place]
+    if isinstance(of, Thing) and (isinstance(index, str) or of.has(OPAQUE)):
+        return None if of.kind == CUSTOM else get(of, text_of(index))
+    return of if index in (0, -1) else NOTHING
+
+
+def put_at(of: Any, index: Any, value: Any) -> None:
+    """`$of[index] = value`. Raises Trouble and Unclear."""
+    if of is None:
+        raise Trouble("NullArray", "Cannot index into a null array.")
+    if index is None:
+        raise Trouble("NullArrayIndex", "Index operation failed; the array index evaluated to null.")
+    if type(of) is Unknown:
+        raise Unclear(of)
+    if isinstance(of, Thing) and of.kind != CUSTOM:
+        raise Unclear(not_known(of, "indexer"))
+    if isinstance(of, Table) and of.ordered and type(index) is int:  # a position, not a key
+        keys = [key for key, _ in of.pairs()]
+        if not 0 <= index < len(keys):
+            raise Trouble(
+                "NotFollowed", "an [ordered] hashtable treats a numeric index as a position; use .Add() to add a key"
+            )
+        index = keys[index]
+    if isinstance(of, Table):
+        of.put(index, value)
+        return
+    if isinstance(of, list):
+        place = convert("int", index)
+        if -len(of) <= place < len(of):
+            kind = getattr(of, "of", "object")
+            of[place] = value if kind in ("object", "") or type(value) is Unknown else convert(kind, value)
+            return
+        raise Trouble(
+            "IndexOutOfRange", "Index was outside the bounds of the array.", "System.IndexOutOfRangeException"
+        )
+    raise Trouble("CannotIndex", f"Unable to index into an object of type {values.full_name(of)}.")

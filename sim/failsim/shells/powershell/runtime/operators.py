@@ -1,0 +1,609 @@
+"""PowerShell's operators: what two values come to.
+
+Sources:  about_Operators, about_Arithmetic_Operators, about_Comparison_Operators, about_Split, about_Join; MS-PSLS 7;
+          recorded answers of the shell.
+"""
+
+from __future__ import annotations
+
+import functools
+import math
+import re
+from collections.abc import Callable
+from decimal import Decimal
+from typing import Any
+
+from failsim.shells import safe_patterns
+from failsim.shells.powershell.runtime import dates, enumerations
+from failsim.shells.powershell.runtime.enumerations import Member
+from failsim.shells.powershell.runtime.formatting import formatted
+from failsim.shells.powershell.runtime.values import (
+    CUSTOM,
+    WHOLE,
+    Array,
+    Assumed,
+    Block,
+    Char,
+    Date,
+    Int64,
+    Kind,
+    Single,
+    Span,
+    Switch,
+    Table,
+    Thing,
+    Trouble,
+    UInt32,
+    UInt64,
+    Unclear,
+    Unknown,
+    as_number,
+    cannot_convert,
+    convert,
+    full_name,
+    is_of,
+    not_modelled,
+    real_text,
+    text_of,
+    truth,
+    type_name,
+)
+
+LONGEST = 1_000_000
+"""So long may a text or an array become: scripts that ask for more are stopped."""
+
+
+def binary(operator: str, left: Any, right: Any) -> Any:
+    """The value of `left OPERATOR right`. Raises Trouble."""
+    if operator in _ARITHMETIC:
+        return _ARITHMETIC[operator](left, right)
+    if operator == "..":
+        return _range(left, right)
+    if operator == "f":
+        return formatted(text_of(left), list(right) if isinstance(right, list) else [right])
+    if operator in ("band", "bor", "bxor"):
+        return _bits(operator, left, right)
+    if operator in ("and", "or", "xor"):
+        one, other = truth(left), truth(right)
+        return {"and": one and other, "or": one or other, "xor": one != other}[operator]
+    if operator in ("shl", "shr"):
+        if type(as_number(left)) is not int:
+            raise not_modelled(f"-{operator} on a value of type [{type_name(left)}]")
+        number, by = convert("int", left), convert("int", right) & 31
+        return _wrapped(number << by if operator == "shl" else number >> by)
+    if operator == "is":
+        return is_of(left, right.name if isinstance(right, Kind) else text_of(right))
+    if operator == "isnot":
+        return not is_of(left, right.name if isinstance(right, Kind) else text_of(right))
+    if operator == "as":
+        try:
+            return convert(right.name if isinstance(right, Kind) else text_of(right), left)
+        except Trouble as trouble:
+            if trouble.name == "TypeNotFound":
+                raise not_modelled(f"the type [{text_of(right)}]") from None
+            return None
+    if operator == "join":
+        return text_of(right).join(text_of(item) for item in left) if isinstance(left, list) else text_of(left)
+    cased = operator.startswith("c") and operator != "contains"
+    name = operator[1:] if operator[:1] in "ic" and operator[1:] in _COMPARE | _OTHERS else operator
+    if name in _OTHERS:
+        return _OTHERS[name](left, right, cased)
+    compare = _COMPARE[name]
+    if isinstance(left, list):
+        found = (item for item in left if compare(item, right, cased))
+        return Array(map(text_of, found) if name in ("like", "notlike") else found)
+    return compare(left, right, cased)
+
+
+def unary(operator: str, value: Any) -> Any:
+    """The value of `OPERATOR value`. Raises Trouble."""
+    match operator:
+        case "not":
+            return not truth(value)
+        case "join":
+            return "".join(text_of(item) for item in value) if isinstance(value, list) else text_of(value)
+        case "split":
+            return Array(
+                word for item in (value if isinstance(value, list) else [value]) for word in text_of(item).split()
+            )
+        case "bnot":
+            if type(as_number(value)) in (Int64, UInt32, UInt64):
+                raise not_modelled(f"-bnot on a value of type [{type_name(value)}]")
+            return ~convert("int", value)
+        case "+":
+            return add(0, value)
+    return subtract(0, value)
+
+
+# --- arithmetic ---------------------------------------------------------------------------------------------
+
+
+def add(left: Any, right: Any) -> Any:
+    match left:
+        case None:
+            return right
+        case Char():
+            return str(left) + text_of(right)
+        case Member() if isinstance(right, int):
+            raise not_modelled("arithmetic with an enumeration")
+        case str():
+            return _short_enough(left + text_of(right))
+        case list():
+            _short_enough(left)
+            return Array((*left, *(right if isinstance(right, list) else (right,))))
+        case Table():
+            if not isinstance(right, Table):
+                text = "A hash table can only be added to another hash table."
+                raise Trouble("AddHashTableToNonHashTable", text)
+            twice = next((key for key, _ in right.pairs() if left.has(key)), None)
+            if twice is not None:
+                raise Trouble(
+                    "ArgumentException", f"Item has already been added. Key in dictionary: '{text_of(twice)}'"
+                )
+            return Table((*left.pairs(), *right.pairs()))
+        case Date() if isinstance(right, Span):
+            return Date(left.at + right.length)
+        case Span() if isinstance(right, Span):
+            return Span(left.length + right.length)
+    return _calculated("+", left, right)
+
+
+def subtract(left: Any, right: Any) -> Any:
+    if isinstance(left, Date):
+        if isinstance(right, Date):
+            _known(left, right)
+            return Span(left.at - right.at)
+        if isinstance(right, Span):
+            return Date(left.at - right.length)
+    if isinstance(left, Span) and isinstance(right, Span):
+        return Span(left.length - right.length)
+    return _calculated("-", left, right)
+
+
+def _multiply(left: Any, right: Any) -> Any:
+    if left is None:
+        return None
+    if isinstance(left, str | list):
+        times = convert("int", right)
+        if isinstance(right, list) and len(right) != 1:
+            raise cannot_convert(right, "System.Int32")
+        if times < 0:
+            name = "ArgumentOutOfRangeException" if isinstance(left, str) else "InvalidCastIConvertible"
+            raise Trouble(name, "A string or an array cannot be repeated a negative number of times.")
+        if len(left) * times > LONGEST:
+            raise TooMuch
+        return str(left) * times if isinstance(left, str) else Array(list(left) * times)
+    if isinstance(left, bool):
+        name = (
+            "NotADefinedOperationForType"
+            if not isinstance(right, str | list) and right is not None
+            else "MethodNotFound"
+        )
+        raise Trouble(name, "The operation '[System.Boolean] * [System.Boolean]' is not defined.")
+    return _calculated("*", left, right)
+
+
+def _calculated(operator: str, left: Any, right: Any) -> Any:
+    """Numbers, or what becomes one."""
+    wanted = "System.Double" if isinstance(left, float) or isinstance(right, float) else "System.Int32"
+    one = as_number(left, wanted)
+    if one is None:
+        raise _no_method(operator, left)
+    other = as_number(right, wanted)
+    if other is None:
+        raise _no_method(operator, left)
+    if isinstance(one, Decimal) or isinstance(other, Decimal):
+        return _with_decimals(operator, Decimal(str(one)), Decimal(str(other)))
+    if isinstance(one, float) or isinstance(other, float):
+        both = isinstance(one, Single) and isinstance(other, Single | int)
+        result = _with_reals(operator, float(one), float(other))
+        return Single(result) if both else result
+    return _with_whole(operator, one, other)
+
+
+def _with_whole(operator: str, one: int, other: int) -> Any:
+    kind = _wider(type(one), type(other))
+    match operator:
+        case "+":
+            result = int(one) + int(other)
+        case "-":
+            result = int(one) - int(other)
+        case "*":
+            result = int(one) * int(other)
+        case _:
+            if other == 0:
+                raise Trouble("RuntimeException", "Attempted to divide by zero.")
+            quotient = abs(int(one)) // abs(int(other)) * (-1 if (one < 0) != (other < 0) else 1)
+            if operator == "%":
+                return kind(int(one) - quotient * int(other))
+            if quotient * int(other) != int(one):
+                return int(one) / int(other)
+            result = quotient
+    low, high = WHOLE[kind]
+    return kind(result) if low <= result <= high else float(result)
+
+
+def _wider(one: type, other: type) -> type:
+    """The type of a calculation with both."""
+    small = [kind for kind in (one, other) if WHOLE[kind][1] > 2**31 - 1]
+    if not small:
+        return int
+    return UInt64 if all(kind is UInt64 for kind in small) and UInt64 in (one, other) else Int64
+
+
+def _with_reals(operator: str, one: float, other: float) -> float:
+    match operator:
+        case "+":
+            return one + other
+        case "-":
+            return one - other
+        case "*":
+            return one * other
+        case "/":
+            if other == 0:
+                return math.nan if one == 0 or math.isnan(one) else math.copysign(math.inf, one)
+            return one / other
+    return math.nan if other == 0 or math.isinf(one) else math.fmod(one, other)
+
+
+def _with_decimals(operator: str, one: Decimal, other: Decimal) -> Decimal:
+    if operator in "/%" and other == 0:
+        raise Trouble("RuntimeException", "Attempted to divide by zero.")
+    results: dict[str, Callable[[], Decimal]] = {
+        "+": lambda: one + other, "-": lambda: one - other, "*": lambda: one * other,
+        "/": lambda: one / other, "%": lambda: one % other,
+    }  # fmt: skip
+    return results[operator]()
+
+
+_METHODS = {"+": "op_Addition", "-": "op_Subtraction", "*": "op_Multiply", "/": "op_Division", "%": "op_Modulus"}
+
+
+def _no_method(operator: str, left: Any) -> Trouble:
+    method = _METHODS.get(operator, operator)
+    return Trouble(
+        "MethodNotFound",
+        f"Method invocation failed because [{full_name(left)}] does not contain a method named '{method}'.",
+    )
+
+
+def _range(left: Any, right: Any) -> Array:
+    letters = isinstance(left, str) and isinstance(right, str) and len(left) == len(right) == 1
+    if letters and (isinstance(left, Char) or not left.isdigit()):
+        return Array(Char(chr(code)) for code in _between(ord(left), ord(right)))
+    ends = []
+    for end in (left, right):
+        if isinstance(end, list):
+            raise Trouble(
+                "InvalidCastException", "Unable to cast object of type 'System.Object[]' to type 'System.IConvertible'."
+            )
+        if isinstance(end, str) and not re.fullmatch(r"\s*[-+]?\d+\s*", end):
+            raise Trouble("FormatException", "The input string was not in a correct format.", "System.FormatException")
+        ends.append(convert("int", end))
+    return Array(_between(*ends))
+
+
+def _between(first: int, last: int) -> range:
+    if abs(last - first) > LONGEST:
+        raise TooMuch
+    return range(first, last + 1) if first <= last else range(first, last - 1, -1)
+
+
+def _wrapped(number: int) -> int:
+    return (number + 2**31) % 2**32 - 2**31
+
+
+def _bits(operator: str, left: Any, right: Any) -> Any:
+    one = as_number(left)
+    other = as_number(right) if one is not None or isinstance(right, str) else None
+    if one is None or other is None:
+        real = isinstance(one, float) or isinstance(right, float)
+        raise Trouble(
+            "NullReferenceException" if real else "MethodNotFound", "Bitwise operators are not defined for arrays."
+        )
+    result = {"band": int.__and__, "bor": int.__or__, "bxor": int.__xor__}[operator](
+        _bit_pattern(one), _bit_pattern(other)
+    )
+    if isinstance(one, float) or isinstance(other, float):
+        return UInt64(result) if result >= 0 and one >= 0 and other >= 0 else Int64(result)
+    return _wider(type(one), type(other))(result)
+
+
+def _bit_pattern(number: Any) -> int:
+    return round(number) if isinstance(number, float | Decimal) else int(number)
+
+
+class TooMuch(Exception):  # noqa: N818 - no error of the script's
+    """A value becomes larger than any procedure needs."""
+
+
+def _short_enough(value: Any) -> Any:
+    if len(value) > LONGEST:
+        raise TooMuch
+    return value
+
+
+# --- comparing ----------------------------------------------------------------------------------------------
+
+
+def _known(*both: Any) -> None:
+    """Raises Unclear where one of them is not known, or another text in reality."""
+    for value, other in (both, both[::-1]):
+        if type(value) is Unknown:
+            raise Unclear(value)
+        if type(value) is Assumed and type(other) is not Assumed and other not in (None, ""):
+            raise Unclear(Unknown(value.why))
+        if isinstance(value, Date) and isinstance(other, Date) and dates.is_today(value) != dates.is_today(other):
+            raise Unclear(Unknown(dates.DAY))
+
+
+def _numbers(left: Any, right: Any) -> tuple[Any, Any]:
+    """A member of an enumeration is compared by its number, with what becomes one, and with numbers."""
+    if isinstance(left, Member) and isinstance(right, str):
+        if isinstance(right, Member):
+            return left.number, right.number
+        found = left if right.lower() in (left.lower(), str(left.number)) else enumerations.member(left.of, right)
+        return left.number, None if found is None else found.number
+    plain = (each.number if isinstance(each, Member) else each for each in (left, right))
+    return (left, right) if isinstance(left, str) and not isinstance(left, Member) else (next(plain), next(plain))
+
+
+def order_texts(one: str, other: str, *, cased: bool = False) -> int:
+    """Below 0 where the first text sorts before the second. Raises Unclear where that depends on the culture."""
+    left, right = one.lower(), other.lower()
+    if left == right:  # lowercase comes first
+        return (one < other) - (one > other) if cased else 0
+    first = next((a + b for a, b in zip(left, right, strict=False) if a != b), "")
+    if "-" in first or "'" in first or not first.isascii():
+        raise not_modelled("culture-specific sorting of hyphens and accents")
+    return (left > right) - (left < right)
+
+
+def order(left: Any, right: Any, *, cased: bool = False) -> int:
+    """Below 0 where the first value is less than the second, which becomes one of its type. Raises Trouble."""
+    _known(left, right)
+    left, right = _numbers(left, right)
+    if left is None or right is None:
+        return _order_null(left, right)
+    if isinstance(left, Thing) and left.kind == "System.Version":
+        mine, theirs = ([part for _, part in each.members.values()] for each in (left, convert("version", right)))
+        return (mine > theirs) - (mine < theirs)
+    if isinstance(left, Thing) and left.text is not None:
+        left = left.text
+    if isinstance(left, str) and not isinstance(left, Char):
+        return order_texts(left, text_of(right), cased=cased)
+    if isinstance(left, Char) and not isinstance(right, list | Table):
+        other = chr(right % 65536) if isinstance(right, int) else text_of(right)
+        return order_texts(str(left), other, cased=cased)
+    if isinstance(left, bool | Switch):
+        return int(truth(left)) - int(truth(right))
+    if isinstance(left, int | float | Decimal | Char):
+        if isinstance(right, list | Table) or (isinstance(right, Thing) and right.text is None):
+            text = f'Could not compare "{text_of(left)}" to "{text_of(right)}". Error: the types are incompatible.'
+            raise Trouble("ComparisonFailure", text)
+        number = as_number(right)
+        if number is None:
+            raise Trouble("ComparisonFailure", f'Could not compare "{text_of(left)}" to "{text_of(right)}".')
+        apart: Any = Decimal(left) - Decimal(number) if isinstance(left, Decimal) else left - number
+        return int(apart > 0) - int(apart < 0)
+    if isinstance(left, Date | Span) and type(left) is type(right):
+        mine, theirs = (each.at if isinstance(each, Date) else each.length for each in (left, right))
+        return 0 if mine == theirs else 1 if mine > theirs else -1
+    if isinstance(left, Date) and isinstance(right, str):
+        return order(left, convert("datetime", right))
+    name = "PSObjectCompareTo" if isinstance(left, Thing) and left.kind == CUSTOM else "NotIcomparable"
+    raise Trouble(name, f'Cannot compare "{text_of(left)}" because it is not IComparable.')
+
+
+def _order_null(left: Any, right: Any) -> int:
+    """Nothing is less than everything but numbers below zero."""
+    if left is None and right is None:
+        return 0
+    other = right if left is None else left
+    below = isinstance(other, int | float | Decimal) and not isinstance(other, bool) and other < 0
+    return (1 if below else -1) * (1 if left is None else -1)
+
+
+def equal(left: Any, right: Any, cased: bool = False) -> bool:
+    """`left -eq right`, of two that are no arrays."""
+    _known(left, right)
+    left, right = _numbers(left, right)
+    if left is None or right is None:
+        return left is None and right is None
+    if isinstance(left, Thing) and left.kind == "System.Version" and re.fullmatch(r"\d+(\.\d+){1,3}", text_of(right)):
+        return order(left, right) == 0
+    if isinstance(left, Thing) and left.text is not None and not isinstance(right, Thing):
+        return equal(left.text, text_of(right), cased)
+    if isinstance(left, Thing) and isinstance(right, Thing) and left.text is not None and right.text is not None:
+        return equal(left.text, right.text, cased)
+    if isinstance(left, str):
+        other = text_of(right)
+        return str(left) == other if cased else left.lower() == other.lower()
+    if isinstance(left, bool | Switch):
+        return truth(left) == truth(right)
+    if isinstance(left, int | float | Decimal):
+        if isinstance(right, list | Table | Thing):
+            return False
+        try:
+            number = as_number(right)
+        except Trouble:
+            return False
+        return number is not None and not isinstance(number, str) and bool(left == number)
+    if isinstance(left, Kind):
+        return isinstance(right, Kind) and full_name_of(left) == full_name_of(right)
+    if isinstance(left, Date | Span):
+        try:
+            return order(left, right) == 0
+        except Trouble:
+            return False
+    return left is right
+
+
+def full_name_of(kind: Kind) -> str:
+    return text_of(kind).lower()
+
+
+def like(text: Any, pattern: Any, cased: bool) -> bool:
+    """`text -like pattern`."""
+    _known(text, pattern)
+    return wildcard(text_of(pattern), cased).fullmatch(text_of(text)) is not None
+
+
+def _beyond_limit(what: str) -> Unclear:
+    return Unclear(Unknown(f"depends on {what}"))
+
+
+@functools.lru_cache(512)
+def wildcard(pattern: str, cased: bool = False) -> safe_patterns.Pattern:
+    """`*`, `?`, `[a-c]` and a backtick before what means itself (about_Wildcards)."""
+    safe_patterns.check_length(pattern, _beyond_limit)
+    parts = [""]
+    for piece in re.finditer(r"`(.)|\[([^\]]+)\]|([*?])|(.)", pattern, re.DOTALL):
+        if piece[2] is not None:
+            inner = re.sub(r"([\\^\[\]])", r"\\\1", piece[2])
+            parts[-1] += f"[{inner}]"
+        elif piece[3] == "*":
+            parts.append("")
+        else:
+            parts[-1] += "." if piece[3] else re.escape(piece[1] or piece[4])
+    try:
+        flags = re.DOTALL if cased else re.DOTALL | re.IGNORECASE
+        return safe_patterns.compiled(safe_patterns.wildcard(parts), flags, _beyond_limit)
+    except re.error:
+        text = f"The specified wildcard character pattern is not valid: {pattern}"
+        raise Trouble("RuntimeException", text, "System.Management.Automation.WildcardPatternException") from None
+
+
+_ONLY_DOTNET = re.compile(r"(?<!\\)(?:\\\\)*\\(?:[pP]\{|[GZe]|c[A-Z])|\[[^\]]*-\[")
+
+
+@functools.lru_cache(512)
+def expression(pattern: str, cased: bool = False) -> safe_patterns.Pattern:
+    """A regular expression of .NET. Raises Trouble for one that is none, and for what Python's cannot say."""
+    safe_patterns.check_length(pattern, _beyond_limit)
+    if _ONLY_DOTNET.search(pattern):
+        raise not_modelled(f"the regular expression {pattern}")
+    pattern = re.sub(r"\(\?<([A-Za-z_]\w*)>", r"(?P<\1>", pattern)
+    pattern = re.sub(r"\\k<(\w+)>", r"(?P=\1)", pattern).replace(r"\z", r"\Z")
+    try:
+        return safe_patterns.compiled(pattern, re.NOFLAG if cased else re.IGNORECASE, _beyond_limit)
+    except (re.error, OverflowError) as error:
+        if "(?" in pattern:  # .NET has more kinds of groups
+            raise not_modelled(f"the regular expression {pattern}") from None
+        text = f"The regular expression pattern {pattern} is not valid: {error}."
+        raise Trouble("InvalidRegularExpression", text) from None
+
+
+def matched(text: Any, pattern: Any, cased: bool) -> re.Match[str] | None:
+    _known(text, pattern)
+    return expression(text_of(pattern), cased).search(text_of(text))
+
+
+_COMPARE: dict[str, Callable[[Any, Any, bool], bool]] = {
+    "eq": equal,
+    "ne": lambda left, right, cased: not equal(left, right, cased),
+    "lt": lambda left, right, cased: order(left, right, cased=cased) < 0,
+    "le": lambda left, right, cased: order(left, right, cased=cased) <= 0,
+    "gt": lambda left, right, cased: order(left, right, cased=cased) > 0,
+    "ge": lambda left, right, cased: order(left, right, cased=cased) >= 0,
+    "like": like,
+    "notlike": lambda left, right, cased: not like(left, right, cased),
+    "match": lambda left, right, cased: matched(left, right, cased) is not None,
+    "notmatch": lambda left, right, cased: matched(left, right, cased) is None,
+}
+
+
+def _contains(left: Any, right: Any, cased: bool) -> bool:
+    return any(equal(item, right, cased) for item in (left if isinstance(left, list) else [left]))
+
+
+def _replace(left: Any, right: Any, cased: bool) -> Any:
+    given = list(right) if isinstance(right, list) else [right]
+    if len(given) > 2:
+        raise Trouble("BadReplaceArgument", "The -replace operator takes only a pattern and a replacement.")
+    found = expression(text_of(given[0]) if given else "", cased)
+    if any(isinstance(each, Block) for each in given):
+        raise not_modelled("a script block after -replace")
+    template = text_of(given[1]) if len(given) > 1 else ""
+    if isinstance(left, list):
+        return Array(_replaced(found, template, text_of(item)) for item in left)
+    return _replaced(found, template, text_of(left))
+
+
+def _replaced(pattern: safe_patterns.Pattern, template: str, text: str) -> str:
+    parts, start, length = [], 0, 0
+    for found in pattern.finditer(text):
+        parts.append(text[start : found.start()] + (_substituted(template, found) if "$" in template else template))
+        start, length = found.end(), length + len(parts[-1])
+        if length > len(text) + LONGEST:
+            raise TooMuch
+    return "".join(parts) + text[start:]
+
+
+def _substituted(template: str, found: re.Match[str]) -> str:
+    """The replacement for one match ("Substitutions in regular expressions"). Named groups are numbered last."""
+    places = sorted(range(found.re.groups + 1), key=lambda place: place in found.re.groupindex.values())
+    parts = {str(number): found[place] for number, place in enumerate(places)} | found.groupdict()
+    parts |= {"&": found[0], "$": "$", "_": found.string, "+": found[places[-1]]}
+    if "$`" in template or "$'" in template:  # these copy the text for each match
+        parts |= {"`": found.string[: found.start()], "'": found.string[found.end() :]}
+    return re.sub(r"\$(?:([0-9]+|[&$_+`'])|\{(\w+)\})", lambda it: parts.get(it[1] or it[2], it[0]) or "", template)
+
+
+def _split(left: Any, right: Any, cased: bool) -> Array:
+    given = list(right) if isinstance(right, list) else [right]
+    if not 0 < len(given) < 4 or given[2:] == [3]:  # 3 is SimpleMatch and RegexMatch at once
+        raise Trouble("BadOperatorArgument", "The -split operator takes a pattern, a count and compatible options.")
+    most = 0
+    if len(given) > 1:
+        if isinstance(given[1], str) and not re.fullmatch(r"\s*-?\d+\s*", given[1]):
+            raise cannot_convert(given[1], "System.Int32")
+        most = convert("int", given[1])
+    pattern = text_of(given[0])
+    options = set(re.findall("[a-z]+", text_of(given[2]).lower())) if len(given) > 2 else set()
+    if isinstance(given[0], Block) or options - {"simplematch", "regexmatch", "ignorecase"}:
+        raise not_modelled("-split with a script block or an advanced option")
+    found = expression(
+        re.escape(pattern) if "simplematch" in options else pattern, cased and "ignorecase" not in options
+    )
+    parts: list[str] = []
+    for item in left if isinstance(left, list) else [left]:
+        parts += _split_text(found, text_of(item), most)
+    return Array(parts, "string")
+
+
+def _split_text(found: safe_patterns.Pattern, text: str, most: int) -> list[str]:
+    parts: list[str] = []
+    start = 0
+    for place in found.finditer(text):
+        if most > 0 and len(parts) >= most - 1:
+            break
+        parts.append(text[start : place.start()])
+        parts += [group for group in place.groups() if group is not None]
+        start = place.end()
+    return [*parts, text[start:]]
+
+
+def _contains_in(left: Any, right: Any, cased: bool) -> bool:
+    return any(equal(item, left, cased) for item in (right if isinstance(right, list) else [right]))
+
+
+_OTHERS: dict[str, Callable[[Any, Any, bool], Any]] = {
+    "contains": _contains,
+    "notcontains": lambda left, right, cased: not _contains(left, right, cased),
+    "in": _contains_in,
+    "notin": lambda left, right, cased: not _contains_in(left, right, cased),
+    "replace": _replace,
+    "split": _split,
+}
+
+
+_ARITHMETIC: dict[str, Callable[[Any, Any], Any]] = {
+    "+": add,
+    "-": subtract,
+    "*": _multiply,
+    "/": functools.partial(_calculated, "/"),
+    "%": functools.partial(_calculated, "%"),
+}
+
+__all__ = ["LONGEST", "TooMuch", "binary", "equal", "order", "real_text", "type_name", "unary", "wildcard"]

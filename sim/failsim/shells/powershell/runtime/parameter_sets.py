@@ -1,0 +1,47 @@
+"""Parameter sets of functions and scripts: which one a call selects, and which parameters are then mandatory.
+
+Sources:  about_Parameter_Sets, about_Functions_CmdletBindingAttribute (`DefaultParameterSetName`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from failsim.shells.powershell.runtime.compiler import Code, Parameter
+
+ALL_SETS = "__AllParameterSets"
+"""The name that PowerShell reports when a command declares no sets."""
+
+
+def belongs(parameter: Parameter, name: str) -> bool:
+    """Whether a parameter is part of a set."""
+    return any(each.lower() in ("", name.lower()) for each, _ in parameter.sets)
+
+
+def is_mandatory(parameter: Parameter, name: str) -> bool:
+    """Whether a parameter is mandatory in a set."""
+    return any(mandatory and each.lower() in ("", name.lower()) for each, mandatory in parameter.sets)
+
+
+def possible_sets(code: Code, given: Collection[str]) -> list[str]:
+    """The sets that contain all these parameters, which are named in lower case. The default set comes first."""
+    declared = (code.default_set, *(name for parameter in code.parameters for name, _ in parameter.sets))
+    names = list({name.lower(): name for name in declared if name}.values()) or [ALL_SETS]
+    used = [parameter for parameter in code.parameters if parameter.name.lower() in given]
+    return [name for name in names if all(belongs(parameter, name) for parameter in used)]
+
+
+def missing(code: Code, name: str, given: Collection[str]) -> list[Parameter]:
+    """The mandatory parameters of a set that have no value."""
+    return [each for each in code.parameters if is_mandatory(each, name) and each.name.lower() not in given]
+
+
+def selected_set(code: Code, given: Collection[str], piped: Collection[str] = ()) -> str | None:
+    """The set that a call selects; None if PowerShell cannot tell. `piped`: parameters that the pipeline may fill."""
+    possible = possible_sets(code, given)
+    complete = [name for name in possible if not missing(code, name, (*given, *piped))]
+    default = [name for name in possible if name.lower() == code.default_set.lower()]
+    for candidates in (possible, [name for name in default if name in complete], complete, default):
+        if len(candidates) == 1:
+            return candidates[0]
+    return None

@@ -1,0 +1,110 @@
+"""The parameters of functions and blocks get their values.
+
+Sources:  about_Functions_Advanced_Parameters, about_Functions.
+"""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from failsim.shells.powershell.runtime.compiler import Code, Parameter
+from failsim.shells.powershell.runtime.frames import Scope
+from failsim.shells.powershell.runtime.parameter_sets import belongs, possible_sets
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    Array,
+    Reference,
+    Switch,
+    Trouble,
+    Unclear,
+    Unknown,
+    convert,
+    text_of,
+)
+
+
+class Typed(NamedTuple):
+    """A number among the arguments, as it is written: a `[string]` gets `1.10`, not 1.1."""
+
+    value: Any
+    text: str
+
+
+class Extra(NamedTuple):
+    """An unknown `-Name`, or the value after it: it goes to `$args`, and to no positional parameter."""
+
+    value: Any
+
+
+def converted(kind: str, value: Any) -> Any:
+    """The value in a type; an unknown value is assumed to fit. Raises Trouble."""
+    try:
+        return convert(kind, None if value is NOTHING else value)
+    except Unclear as unclear:
+        return Unknown(unclear.value.why, value.begins if type(value) is Unknown else "")
+
+
+def refused(why: str) -> Trouble:
+    """PowerShell does not call a function so."""
+    return Trouble("Refused", why, "System.Management.Automation.ParameterBindingException")
+
+
+def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str, Any]) -> list[Parameter]:
+    """Give a function's parameters their values; answers with those that were given one. Raises Trouble."""
+    bound = []
+    placed = any(each.position is not None for each in code.parameters) or "positionalbinding=$false" in code.attributes
+    given = set(named)
+
+    def _is_other(parameter: Parameter) -> bool:
+        """Of two parameters at one position, that of the default set is tried first."""
+        return placed and not belongs(parameter, code.default_set)
+
+    for parameter in sorted(code.parameters, key=lambda each: (each.position is None, each.position, _is_other(each))):
+        name = parameter.name.lower()
+        switch = parameter.kind.lower() in ("switch", "switchparameter", "system.management.automation.switchparameter")
+        free = [at for at, each in enumerate(loose) if type(each) is not Extra]
+        positional = free and not switch and not (placed and parameter.position is None)
+        if name in named or (positional and possible_sets(code, {*given, name})):
+            given.add(name)
+            value = named[name] if name in named else loose.pop(free[0])
+            kind = parameter.kind.lower().removeprefix("system.")
+            if isinstance(value, Typed):
+                value = value.text if kind == "string" else value.value
+            if (kind == "bool" and isinstance(value, str | None)) or (
+                kind == "string" and code.bound and isinstance(value, list)
+            ):
+                raise refused(f"the argument for -{parameter.name} must be of type [{kind}]")
+            scope.variables[name] = fitting(parameter, value)
+            bound.append(parameter)
+        elif switch:
+            scope.variables[name] = Switch(False)
+        if parameter.kind and not switch:
+            scope.kinds[name] = parameter.kind
+        if not parameter.kind:
+            scope.kinds.pop(name, None)
+        if checks := tuple(each for each in parameter.attributes if "validate" in each.partition("(")[0].lower()):
+            scope.variables[f"*validate {name}"] = checks
+    loose = [each.value if isinstance(each, Typed | Extra) else each for each in loose]
+    if loose and code.bound:
+        text = f"A positional parameter cannot be found that accepts argument '{text_of(loose[0])}'."
+        raise Trouble("PositionalParameterNotFound", text, "System.Management.Automation.ParameterBindingException")
+    scope.variables["args"] = Array(loose)
+    return bound
+
+
+def fitting(parameter: Parameter, value: Any) -> Any:
+    """The value in the type of a parameter. Raises Trouble."""
+    if not parameter.kind:
+        return None if value is NOTHING else value
+    if parameter.kind.lower() == "ref" and not isinstance(value, Reference | Unknown | None):
+        raise refused(f"the argument for -{parameter.name} must be a reference, such as ([ref]$name)")
+    if parameter.kind.lower() == "pscustomobject":  # unlike a cast, a parameter converts no hashtable
+        return None if value is NOTHING else value
+    try:
+        return converted(parameter.kind, value)
+    except Trouble as trouble:
+        if trouble.name == "TypeNotFound":
+            return value
+        text = f"Cannot process argument transformation on parameter '{parameter.name}'. {trouble.text}"
+        kind = "System.Management.Automation.ParameterBindingArgumentTransformationException"
+        raise Trouble("ParameterArgumentTransformationError", text, kind) from None

@@ -1,0 +1,109 @@
+"""What a script asks .NET about the process and the machine in which it runs: `[Environment]`, `[Net.Dns]`, assemblies.
+
+Sources:  the pages of System.Environment, System.Net.Dns and System.Reflection.Assembly.
+Assumed:  a 64-bit process of an administrator, on a server that is set up in its usual place.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+from failsim.shells.powershell.runtime import values
+from failsim.shells.powershell.runtime.automatic import environment
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import NOTHING, Kind, Thing, Unknown, text_of
+
+_ITS_OWN = frozenset(["environment", "console", "cultureinfo", "timezoneinfo", "thread", "process", "encoding"])
+"""Types whose properties are no constants."""
+
+
+_RELEASES = (
+    *("6.1.7601.65536", "6.2.9200.0", "6.3.9600.0"),
+    *("10.0.14393.0", "10.0.17763.0", "10.0.20348.0", "10.0.26100.0"),
+)
+"""The versions of the releases of Windows Server that have the cluster's cmdlets."""
+
+
+def _system(_: Shell) -> Thing:
+    why = "depends on the Windows version, which is unknown"
+    version = Unknown(why, among=tuple(map(values.version, _RELEASES)))
+    said = (("Platform", "Win32NT"), ("Version", version), ("VersionString", Unknown(why, "Microsoft Windows NT ")))
+    return Thing("System.OperatingSystem", said, "Microsoft Windows NT")
+
+
+_PROPERTIES: dict[str, Callable[[Shell], Any]] = {
+    "machinename": lambda shell: shell.here,
+    "username": lambda _: environment("username"),
+    "userdomainname": lambda _: environment("userdomain"),
+    "processorcount": lambda _: environment("number_of_processors"),
+    "osversion": _system,
+    "newline": lambda _: "\r\n",
+    "is64bitprocess": lambda _: True,
+    "is64bitoperatingsystem": lambda _: True,
+    "userinteractive": lambda _: True,
+    "currentdirectory": lambda shell: shell.process.location[-1],
+    "systemdirectory": lambda _: "C:\\Windows\\system32",
+    "exitcode": lambda _: 0,
+}
+
+
+def _name(of: Kind) -> str:
+    return text_of(of).lower().rpartition(".")[2]
+
+
+def knows(of: Kind) -> bool:
+    """Whether what belongs to this type is a matter of the process."""
+    return _name(of) in _ITS_OWN
+
+
+def get(shell: Shell, of: Kind, name: str) -> Any:
+    """`[Environment]::MachineName`; an encoding is its name."""
+    if _name(of) == "encoding":
+        return name
+    found = _PROPERTIES.get(name.lower()) if _name(of) == "environment" else None
+    return Unknown(f"depends on [{of.name}]::{name}, which is unknown") if found is None else found(shell)
+
+
+def _variable(shell: Shell, name: Any, target: Any = "Process") -> Any:
+    if text_of(target).lower() not in ("process", "0"):
+        return Unknown(f"depends on the {text_of(target)} environment variable {text_of(name)}, which is unknown")
+    return shell.variable(f"env:{text_of(name)}")
+
+
+def _expanded(shell: Shell, text: Any) -> str:
+    def value(found: re.Match[str]) -> str:
+        held = shell.variable(f"env:{found[1]}")
+        return found[0] if held is None else text_of(held)
+
+    return re.sub("%([^%]+)%", value, text_of(text))
+
+
+def _set(shell: Shell, name: Any, value: Any = None, *_: Any) -> Any:
+    shell.assign(f"env:{text_of(name)}", value)
+    return NOTHING
+
+
+def _exit(shell: Shell, status: Any = 0) -> Any:
+    shell.leave(("exit", values.convert("int", status)))
+    return NOTHING
+
+
+CALLS: dict[tuple[str, str], Callable[..., Any]] = {
+    ("dns", "gethostname"): lambda shell: shell.here,
+    ("environment", "getenvironmentvariable"): _variable,
+    ("environment", "expandenvironmentvariables"): _expanded,
+    ("environment", "setenvironmentvariable"): _set,
+    ("environment", "exit"): _exit,
+    ("gc", "collect"): lambda *_: NOTHING,
+    ("console", "beep"): lambda *_: NOTHING,
+}
+
+
+def call(of: Kind, name: str, given: list[Any]) -> Callable[..., Any] | None:
+    """The method of that name; None: it has nothing to do with the process."""
+    for_the_machine = (
+        name.lower() == "setenvironmentvariable" and len(given) > 2 and text_of(given[2]).lower() != "process"
+    )
+    return None if for_the_machine else CALLS.get((_name(of), name.lower()))

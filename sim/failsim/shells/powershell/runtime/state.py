@@ -1,0 +1,658 @@
+"""A PowerShell script in progress: its frames and variables, where its output goes, and what jumps out of them.
+
+What is `open` in a frame decides where a script goes on when something jumps out: a `statement` takes an error that no
+`try` waits for, tells it, and the next one runs; `loop`, `try` and `finally` are what they are called; `under` gives a
+variable its value back.
+
+Sources:  about_Try_Catch_Finally, about_Throw, about_Break, about_Preference_Variables ($ErrorActionPreference),
+          about_Scopes; MS-PSLS 8.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from itertools import takewhile
+from typing import Any
+
+from failsim.history.account import Location
+from failsim.shells.environment import Surroundings
+from failsim.shells.filesystem import Disks
+from failsim.shells.powershell.runtime import values
+from failsim.shells.powershell.runtime.automatic import AUTOMATIC, READ_ONLY, environment, invocation
+from failsim.shells.powershell.runtime.compiler import Code, Compiler
+from failsim.shells.powershell.runtime.coverage import Cause, Evidence, Origin
+from failsim.shells.powershell.runtime.frames import Feed, Pipe, Process, Run, Scope, Stage, Then
+from failsim.shells.powershell.runtime.parameters import bind_parameters, converted
+from failsim.shells.powershell.runtime.values import NOTHING, Array, Assumed, Block, Thing, Trouble, Unknown
+from failsim.shells.protocol import Answer, Ask, End, Note, PassOver, Say
+from failsim.shells.reasons import Reason, failed, needs_edit, stopped
+from failsim.shells.windows_defaults import UNSET
+
+DEEPEST = 300
+"""So deep may functions call each other."""
+
+_STOPS = re.compile(r"\s-(?:ErrorA\w*|ea)\W+(?:Stop|1)\b", re.IGNORECASE)
+"""`-ErrorAction Stop`, for cmdlets whose parameters are not bound here."""
+
+Signal = tuple[Any, ...]
+"""What jumps out: `error` with its record and whether it ends the script, `break` and `continue` with a label,
+`return`, `exit` with a status, `stop` with the last frame that `Select-Object -First` ends.
+Once it is on its way, its `Cause` comes last."""
+
+
+class Over(Exception):  # noqa: N818 - no error
+    """The script has ended."""
+
+
+class Left(Exception):  # noqa: N818 - no error: the script goes on elsewhere
+    """A cmdlet is left in the middle: the script has jumped out of it."""
+
+
+class Shell:
+    """A script in progress. `result`: what it has written, where somebody collects it.
+
+    `processes`: its own under None, and those of its sessions by their ids. `evidence`: for each text that it
+    has run, by its identity. `passed_over`: the locations that it has reported. `notes`: the closed account, as far as
+    it has not been handed over. `guess`: what has been assumed since the last change; see `skip`.
+    """
+
+    __slots__ = (
+        "answer",
+        "asks",
+        "code",
+        "disks",
+        "errors",
+        "evidence",
+        "frames",
+        "guess",
+        "jobs",
+        "notes",
+        "over",
+        "passed_over",
+        "processes",
+        "result",
+        "root",
+        "said",
+        "status",
+        "surroundings",
+        "told",
+        "wanted",
+        "well",
+    )
+
+    def __init__(self, code: Code, surroundings: Surroundings, *, collects: bool = False) -> None:
+        self.surroundings = surroundings
+        self.root = Scope(None)
+        self.result: list[Any] | None = [] if collects else None
+        self.code = code
+        self.processes: dict[int | None, Process] = {None: Process()}
+        self.frames: list[Any] = [Run(code, self.root, self.result, None, self.processes[None])]
+        self.over = End(0)
+        self.root.variables["args"] = Array()
+        self.disks = Disks(surroundings.names.nodes)
+        self.errors = values.Growing()
+        self.jobs: list[Thing] = []
+        self.said: list[str] = []
+        self.told: tuple[tuple[int, str], ...] = ()
+        self.well: Any = True
+        self.status: Any = None
+        self.asks = 0
+        self.wanted: Ask | None = None
+        self.answer: Answer | None = None
+        self.passed_over: frozenset[Location] = frozenset()
+        self.guess = ""
+        self.notes: tuple[Note, ...] = ()
+        self.evidence: dict[int, Evidence] = {}
+        self.evidence_of(code.whole.source).enter(code.body)
+
+    # --- evidence
+
+    def suspects(self, source: Compiler) -> int:
+        """The points of a text that could change something, whatever its variables hold."""
+        raise NotImplementedError
+
+    def evidence_of(self, source: Compiler) -> Evidence:
+        """The evidence for the points of a text so far."""
+        found = self.evidence.get(source.identity)
+        if found is None:
+            found = self.evidence[source.identity] = Evidence(source)
+            found.suspects = self.suspects(source)
+        return found
+
+    def skip(self, frame: Run, to: int, why: str) -> None:
+        """Jump forward for a reason that holds on the real cluster as well."""
+        self._pass(frame, to, self._unless_guessed(why))
+        frame.at = to
+
+    def _unless_guessed(self, why: str) -> Cause:
+        """A guess may lead a script to its changes, but never past them: until the next change, no skip is known."""
+        return Cause(
+            f"{why}, but only under the assumption that {self.guess}" if self.guess else why, known=not self.guess
+        )
+
+    def reads_time(self) -> None:
+        """The script reads the time of day, which is a guess unless the scenario states it."""
+        if not self.surroundings.knows_time:
+            self.guess = "the script starts at 00:00 (set the time with 'starts_at' in the cluster file)"
+
+    def miss(self, frame: Run, to: int, why: str) -> None:
+        """Record that the steps up to `to` are not accounted for."""
+        self._pass(frame, to, Cause(why, known=False))
+
+    def _pass(self, frame: Run, to: int, cause: Cause) -> None:
+        self.evidence[frame.code.whole.source.identity].record(frame.points_before(to), cause)
+
+    def abandon(self, frame: Any, cause: Cause) -> None:
+        """Record that what a frame has yet to do does not happen."""
+        if type(frame) is Run:
+            self._pass(frame, len(frame.code.steps), cause)
+        for stage in frame.stages if type(frame) is Pipe else ():
+            if not stage.proved:
+                origin = cause.origin
+                own = Cause(origin.why, known=False) if origin and origin.location == stage.call.location else cause
+                self.evidence[stage.call.source].record(stage.call.point, own)
+            for code in (*stage.waiting, *(() if stage.where is None else stage.where.named.values())):
+                evidence = self.evidence_of(code.whole.source)
+                evidence.record(code.whole.points & ~evidence.covered, cause)
+
+    def abandon_all(self, why: str) -> None:
+        """Run nothing more of the script."""
+        while self.frames:
+            self.abandon(self.frames.pop(), Cause(why, known=False))
+
+    def acting(self) -> Stage | None:
+        """The command that has to prove that it was modelled, if what runs now is its own work."""
+        for frame in reversed(self.frames):
+            if type(frame) is Then and frame.name == "settle":
+                stage: Stage = frame.given[0]
+                return stage
+            if type(frame) is not Then and not (type(frame) is Feed and frame.at == 0):
+                break
+        return None
+
+    def prove(self) -> None:
+        """The command that acts now has been modelled."""
+        stage = self.acting()
+        if stage is not None:
+            stage.proved = True
+            self.evidence[stage.call.source].execute(stage.call.point)
+
+    def location(self) -> Location:
+        """The file and line that run now."""
+        stage = self.acting()
+        if stage is not None:
+            found: Location = stage.call.location
+            return found
+        frame = next((frame for frame in reversed(self.frames) if type(frame) is Run and frame.at), None)
+        return Location(1) if frame is None else frame.code.whole.source.location(frame.code.offsets[frame.at - 1])
+
+    # --- the loop
+
+    def _typed(self) -> str:
+        """The command or the call that runs now, as it was typed; empty: it is neither."""
+        frame = next((frame for frame in reversed(self.frames) if type(frame) is Run or type(frame) is Pipe), None)
+        if type(frame) is Pipe:
+            return " | ".join(stage.call.text for stage in frame.stages if stage.call is not None)
+        step = frame.code.steps[frame.at - 1] if type(frame) is Run else ("",)
+        return str(step[-1]) if step[0] == "method" else ""
+
+    def run_frame(self) -> Run:
+        """The code that runs now."""
+        return next(self._runs())
+
+    def _runs(self) -> Iterator[Run]:
+        """From the top. A command takes an object where its pipeline stands, and not where that was written."""
+        fed = None
+        for frame in reversed(self.frames):
+            if fed is not None:
+                fed = None if type(frame) is Pipe and fed in frame.stages else fed
+            elif type(frame) is Run:
+                yield frame
+            elif type(frame) is Feed:
+                fed = frame.to
+
+    def _stages(self) -> Iterator[Stage]:
+        """The commands of all pipelines that run, the outermost first."""
+        return (stage for frame in self.frames if type(frame) is Pipe for stage in frame.stages)
+
+    def called(self, scope: Scope | None) -> Stage | None:
+        """The innermost call of a function, block or script to which a scope belongs."""
+        stages = [stage for stage in self._stages() if stage.scope is not None]
+        while scope is not None and not any(stage.scope is scope for stage in stages):
+            scope = scope.outer
+        return next((stage for stage in reversed(stages) if stage.scope is scope), None)
+
+    def line(self) -> int:
+        """The line that runs now."""
+        frame = next((frame for frame in reversed(self.frames) if type(frame) is Run), None)
+        return 1 if frame is None else self._line_of(frame)
+
+    def _line_of(self, frame: Run) -> int:
+        """The line that runs now of some code."""
+        lines = frame.code.lines
+        return lines[min(max(frame.at - 1, 0), len(lines) - 1)] if lines else 1
+
+    @property
+    def node(self) -> str | None:
+        """Where commands run now; None: where the script does."""
+        frame = next(self._runs(), None)
+        return None if frame is None else frame.node
+
+    @property
+    def process(self) -> Process:
+        """The PowerShell in which commands run now."""
+        frame = next(self._runs(), None)
+        return self.processes[None] if frame is None else frame.process
+
+    @property
+    def here(self) -> str:
+        """The node on which commands run now."""
+        return self.node or self.surroundings.node
+
+    @property
+    def strict(self) -> int:
+        """The version of `Set-StrictMode` that holds here; 0: none."""
+        holder = self.run_frame().scope.holder("*strict")
+        return 0 if holder is None else int(holder.variables["*strict"])
+
+    # --- output
+
+    def write(self, items: list[Any], out: Any) -> None:
+        """Hand objects on, one after the other."""
+        if items and type(items[0]) is Unknown:
+            self._may_fail(items[0], out)
+        if not items or out is None:
+            return
+        if isinstance(out, list):
+            out.extend(items)
+        else:
+            self.frames.append(Feed(items, out))
+
+    def _may_fail(self, unknown: Unknown, out: Any) -> None:
+        """A cmdlet that looks up something unknown may as well fail to find it."""
+        pipe = next((frame for frame in reversed(self.frames) if type(frame) in (Pipe, Run)), None)
+        stage = pipe.stages[0] if type(pipe) is Pipe and pipe.first is None else None
+        if stage is None or stage.out is not out or stage.where is not None:
+            return
+        name = values.text_of(stage.call.name) if stage.does == "program" else stage.does
+        if not name.lower().startswith(("get-", "import-", "resolve-", "invoke-")):
+            return
+        self.fault(Unknown(unknown.why))
+        caught = any(each[0] == "try" for frame in self.frames if type(frame) is Run for each in frame.open)
+        if caught and (self.preference(stage.action) in ("stop", "1") or _STOPS.search(stage.call.text)):
+            self.guess = f"{name} on {stage.call.location} does not fail"
+
+    # --- errors, and whatever else jumps out
+
+    def record(self, trouble: Trouble) -> Thing:
+        """The error as a script finds it in `$_` and `$Error`."""
+        thrown = Thing(
+            trouble.kind, (("Message", trouble.text), ("InnerException", None), ("HResult", -2146233087)), None
+        )
+        thrown.text = f"{trouble.kind}: {trouble.text}"
+        said = (
+            ("Exception", thrown),
+            ("FullyQualifiedErrorId", trouble.name),
+            ("TargetObject", Unknown("depends on the TargetObject of an error, which is unknown")),
+            ("ScriptStackTrace", f"at line {self.line()}"),
+            ("InvocationInfo", Thing("InvocationInfo", (("ScriptLineNumber", self.line()),), "")),
+            ("CategoryInfo", Thing("ErrorCategoryInfo", (), "")),
+        )
+        record = Thing("System.Management.Automation.ErrorRecord", said, trouble.text)
+        for stage in self._stages():
+            if stage.errors is not None:
+                stage.errors.append(record)
+        return record
+
+    def remember(self, record: Thing) -> None:
+        """Have an error in `$Error`."""
+        if record not in self.errors[:1]:
+            self.errors.insert(0, record)
+            del self.errors[256:]
+
+    def tell(self, record: Thing, action: str = "", *, shown: bool = False) -> None:
+        """The error is shown, if it has not been, and the script goes on."""
+        self.well = False
+        self.remember(record)
+        if self.preference(action) in ("silentlycontinue", "ignore", "0"):
+            return
+        merging = [
+            stage for stage in self._stages() if stage.call is not None and stage.call.text.endswith(("2>&1", "*>&1"))
+        ]
+        if merging:
+            self.write([record], merging[-1].out)
+        if self.node is not None:
+            self.frames.append(Then("remote error", [record]))
+        if not shown:
+            text = self._typed() or f"line {self.line()}"
+            self.frames.append(Then("nothing", [], Say(text, values.text_of(record), f"line {self.line()}", 1)))
+
+    def preference(self, action: str = "") -> str:
+        """What happens with an error: `continue`, `stop`, `silentlycontinue` or `ignore`."""
+        if action:
+            return action
+        return values.text_of(self.variable("ErrorActionPreference") or "Continue").lower()
+
+    def complain(self, trouble: Trouble, action: str, *, shown: bool = False) -> None:
+        """A cmdlet meets an error that does not end it; `shown`: it has been. Raises Left where it ends the script."""
+        wanted = self.preference(action)
+        self.fault()
+        if not shown and (stage := self.acting()) is not None:
+            stage.failed = trouble.text
+        if wanted in ("stop", "1"):
+            stopped = Trouble(trouble.name, trouble.text, trouble.kind)
+            self.leave(("error", self.record(stopped), True))
+            raise Left
+        if wanted != "ignore":
+            self.tell(self.record(trouble), wanted, shown=shown)
+
+    def complain_remote(self, record: Thing, action: str) -> None:
+        """A block on another machine has ended with an error, which the script goes on after, if it wants to."""
+        self.fault()
+        if action == "job":
+            self.pass_over(self.line(), self._typed(), f"the job fails: {values.text_of(record)}")
+        elif self.preference(action) in ("stop", "1"):
+            self.leave(("error", record, True))
+        elif self.preference(action) != "ignore":
+            self.tell(record)
+
+    def pass_over(self, line: int, text: str, why: str, location: Location | None = None) -> None:
+        """Say, once, that what stands on a line is not run, or not as it is meant."""
+        if (line, text) not in self.told:
+            self.told = (*self.told, (line, text))
+            self.frames.append(Then("nothing", [], PassOver(line, text, why, location)))
+
+    def settled(self, unknown: Unknown) -> None:
+        """Something is decided by what may be one thing alone: a variable that was forgotten on the way to a node."""
+        space, _, name = unknown.about.partition(":")
+        if space == "using":
+            why = needs_edit(f"${name} is not set in the remote session on {self.here}", f"write $using:{name}")
+            self.pass_over(self.line(), f"${name}", why)
+
+    def fault(self, well: Any = False) -> None:
+        """The pipeline that runs has not done well; Unknown: nobody knows."""
+        pipe = next((frame for frame in reversed(self.frames) if type(frame) is Pipe), None)
+        if pipe is not None:
+            pipe.well = well
+
+    def leave(self, signal: Signal) -> None:
+        """Jump out to where the signal is taken. Raises Over where it ends the script."""
+        if type(signal[-1]) is not Cause:
+            signal = (*signal, self._cause(signal))
+        kind, line, last = signal[0], 1, 1
+        script = next((frame for frame in self.frames if type(frame) is Run), None)
+        while self.frames:
+            frame = self.frames[-1]
+            if type(frame) is Run:
+                line = self._line_of(frame)
+                last = max(last, line)  # a block may begin far above
+                if self._leave_frame(frame, signal):
+                    return
+                self.abandon(frame, signal[-1])
+                if frame.open:  # it ran on another machine, and only it ends
+                    self.frames.pop()
+                    if kind == "error":
+                        self.complain_remote(signal[1], frame.open.pop()[4])
+                    return
+                if kind == "return" or (kind == "stop" and frame is signal[1]):
+                    self.frames.pop()
+                    self.write(_passed_on(frame.outs[1:]), frame.outs[0])
+                    return
+                if kind == "exit" and self._ends_here(frame):
+                    self.frames.pop()
+                    self.status = signal[1]
+                    if signal[1]:
+                        self.frames.append(Then("left behind", [frame]))
+                    return
+            else:
+                self.abandon(frame, signal[-1])
+            self.frames.pop()
+        if kind == "exit":
+            raise Over(signal[1], "", last, script)
+        if kind == "error":
+            record = signal[1]
+            self.tell(record, shown=True)
+            origin = signal[-1].origin
+            why = f"an error on {origin.location} stops the script: {values.text_of(record)}"
+            raise Over(1, why, last, script, origin)
+        raise Over(0, "" if kind == "return" else f"'{kind}' outside a loop ends the script on line {line}", line - 1)
+
+    def _cause(self, signal: Signal) -> Cause:
+        """Why the statements that a jump leaves out do not run. It is known unless an error is involved."""
+        kind, where = signal[0], self.location()
+        if kind == "error":
+            text = values.text_of(signal[1])
+            reached = max((self._line_of(frame) for frame in self.frames if type(frame) is Run), default=1)
+            origin = Origin(where, reached, self._typed() or str(where), failed(text))
+            return Cause(stopped(f"it is skipped after an error on {where}: {text}"), known=False, origin=origin)
+        if kind == "stop":
+            return Cause("Select-Object -First stops the pipeline before this command runs", known=False)
+        if kind == "exit" and signal[1]:
+            return Cause(stopped(f"{where} ends the script with exit code {signal[1]}"), known=False)
+        error = self.variable("_")
+        if kind in ("return", "exit") and self.errors and _is_reported(self.errors[0]):
+            error = self.errors[0]
+        if isinstance(error, Thing) and error.kind.endswith("ErrorRecord"):
+            return Cause(
+                f"it is skipped by '{kind}' on {where}, which follows an error: {values.text_of(error)}", known=False
+            )
+        opened = (each for frame in self.frames if type(frame) is Run for each in frame.open)
+        if kind in ("break", "continue") and not any(_is_loop(each, signal[1]) for each in opened):
+            return Cause(f"'{kind}' outside a loop ends the script on {where}", known=False)
+        return self._unless_guessed(f"'{kind}' on {where} skips it")
+
+    def _ends_here(self, frame: Run) -> bool:
+        """Whether this frame is the first one of a script that another one has called."""
+        source = frame.code.whole.source
+        outer = next((each for each in reversed(self.frames[:-1]) if type(each) is Run), None)
+        return source.called and (outer is None or outer.code.whole.source is not source)
+
+    def _leave_frame(self, frame: Run, signal: Signal) -> bool:
+        """Close what is open in a frame, up to what takes the signal; whether something does."""
+        kind = signal[0]
+        while frame.open:
+            what, target, depth, outs, more = frame.open[-1]
+            if kind in ("break", "continue") and _is_loop(frame.open[-1], signal[1]):
+                self._pass(frame, target, signal[-1])
+                collected = _passed_on(frame.outs[outs:])
+                self._go_to(frame, target if kind == "break" else more[1], depth, outs)
+                self.write(collected, frame.outs[-1])
+                return True
+            if what == "remote":
+                return False
+            frame.open.pop()
+            if what == "under":
+                self.restore(frame, *more)
+            elif what == "finally" or (kind == "error" and what == "try"):
+                self._pass(frame, target, signal[-1])
+                self._go_to(frame, target, depth, outs)
+                frame.values.append(signal)
+                return True
+            elif kind == "error" and what == "statement" and self._goes_on(signal):
+                self._pass(frame, target, signal[-1])
+                self._go_to(frame, target, depth, outs)
+                self.tell(signal[1])
+                return True
+        return False
+
+    def _goes_on(self, signal: Signal) -> bool:
+        """Whether the next statement runs after this error: no `try` waits for it, and it does not end the script."""
+        silenced = len(signal) > 4 and self.preference() in ("silentlycontinue", "ignore", "0")  # also for `throw`
+        if (signal[2] and not silenced) or self.preference() in ("stop", "1"):
+            return False
+        for frame in reversed(self.frames):
+            if type(frame) is Run:
+                if any(each[0] in ("try", "finally") for each in frame.open):
+                    return False
+                if any(each[0] == "remote" for each in frame.open):
+                    break
+        return True
+
+    def _go_to(self, frame: Run, at: int, depth: int, outs: int) -> None:
+        frame.at = at
+        del frame.values[depth:]
+        del frame.outs[outs:]
+
+    def restore(self, frame: Run, name: str, had: bool, value: Any) -> None:
+        if had:
+            frame.scope.variables[name] = value
+        else:
+            frame.scope.variables.pop(name, None)
+
+    # --- variables
+
+    def variable(self, name: str, scope: Scope | None = None) -> Any:
+        """The value of `$name`; None where there is none."""
+        if scope is None:
+            scope = next((frame.scope for frame in self._runs()), self.root)
+        space, colon, plain = name.lower().partition(":")
+        if colon:
+            if space == "env":
+                return self._environment(plain)
+            if space in ("script", "global"):
+                scope = scope.root
+            elif space == "local":
+                return scope.variables.get(plain)
+            elif space == "using":
+                plain = f"using:{plain}"
+            elif space not in ("private", "variable"):
+                return None
+        else:
+            plain = space
+        holder = scope.holder(plain)
+        if holder is not None:
+            return holder.variables[plain]
+        found = AUTOMATIC.get(plain)
+        if found is not None:
+            return invocation(self, scope) if found is invocation else found(self)
+        left = scope.root.variables.get(f"using:{plain}")
+        if left is None or plain in ("_", "matches", "input", "args"):
+            return None
+        why = needs_edit(
+            f"depends on ${name}, which is not set in the remote session on {self.here}", f"write $using:{name}"
+        )
+        return Unknown(why, among=(None,), about=f"using:{name}")
+
+    def _environment(self, name: str) -> Any:
+        node = self.node or self.surroundings.node
+        if name in self.process.environment:
+            return self.process.environment[name]
+        known = node if name == "computername" else environment(name)
+        if known is not None or name in UNSET:
+            return known
+        why = Reason(f"depends on $env:{name}, which the script does not set", f"set it with --env {name}=VALUE")
+        return Unknown(why, among=(None, Assumed(name, why)), about=f"env:{name}")
+
+    def assign(self, name: str, value: Any, kind: str | None = None, scope: Scope | None = None) -> Any:
+        """`$name = value`; answers the value in the variable's type. Raises Trouble."""
+        scope, (space, colon, plain) = scope or self.run_frame().scope, name.lower().partition(":")
+        if colon:
+            if space == "env":
+                self.process.environment[plain] = None if value is None else converted("string", value)
+                return value
+            if space == "hklm" or space in self.process.drives:
+                self.pass_over(self.line(), f"${{{name}}} = ...", "an assignment to a registry path is not supported")
+                return value
+            if space in ("script", "global"):
+                scope = scope.root
+            elif space not in ("local", "private", "variable"):
+                raise Trouble("DriveNotFound", f"Cannot find drive. A drive with the name '{space}' does not exist.")
+        else:
+            plain = space
+        if plain == "null":
+            return value
+        if plain in READ_ONLY or f"*constant {plain}" in scope.variables:
+            raise Trouble(
+                "VariableNotWritable", f"Cannot overwrite variable {plain} because it is read-only or constant."
+            )
+        if colon and space == "private":
+            scope.variables[f"*private {plain}"] = True
+        if kind is not None:
+            scope.kinds[plain] = kind
+        if plain in scope.kinds and value is not NOTHING:
+            value = converted(scope.kinds[plain], value)
+        mixed = scope is scope.root and _mixes(scope, plain, is_global=bool(colon) and space == "global")
+        scope.variables[plain] = Unknown(_mixed(plain)) if mixed else value
+        return value
+
+    # --- calls
+
+    def call(self, code: Code, scope: Scope, out: Any) -> Run:
+        """Run a code in this scope; it is the frame on top from now on."""
+        if len(self.frames) > DEEPEST:
+            text = "The script failed due to call depth overflow."
+            raise Trouble("CallDepthOverflow", text, "System.Management.Automation.ScriptCallDepthException")
+        self.evidence_of(code.whole.source).enter(code.body)
+        self.prove()
+        for stage in self._stages():
+            if stage.waiting:
+                self._runs_for(stage, code)
+        frame = Run(code, scope, out, self.node, self.process)
+        self.frames.append(frame)
+        return frame
+
+    def _runs_for(self, stage: Stage, code: Code) -> None:
+        """A code begins that a command may have been waiting for."""
+        left = tuple(one for one in stage.waiting if (one.whole.source, one.body) != (code.whole.source, code.body))
+        stage.waiting = left
+        if stage.where is not None and not left:
+            stage.proved = True
+            self.evidence[stage.call.source].execute(stage.call.point)
+
+    def call_block(
+        self, block: Block, item: Any, out: Any, arguments: list[Any] | None = None, *, own: bool = False
+    ) -> None:
+        """Run a script block with `$_`; in the scope that runs now, or in its own."""
+        outer = self.run_frame().scope
+        if own or block.code.parameters or block.code.named:
+            scope = Scope(outer)
+            if item is not NOTHING:
+                scope.variables["_"] = item
+            bind_parameters(scope, block.code, list(arguments or []), {})
+            self.call(block.code, scope, out)
+            return
+        frame = self.call(block.code, outer, out)
+        if item is not NOTHING:
+            had = "_" in outer.variables
+            frame.open.append(("under", None, 0, 1, ("_", had, outer.variables.get("_"))))
+            outer.variables["_"] = item
+
+    def say(self, text: str, output: str, status: int = 0) -> None:
+        """Something that whoever reads the run should see."""
+        self.frames.append(Then("nothing", [], Say(text, output, f"line {self.line()}", status)))
+
+
+def _passed_on(outs: list[Any]) -> list[Any]:
+    """What a jump out of an assignment passes on of the output collected so far. `@( )` drops it (recorded)."""
+    return [item for out in takewhile(lambda out: type(out) is not Array, outs) for item in out]
+
+
+def _is_reported(record: Any) -> bool:
+    """Whether the script itself has reported this error, with Write-Error."""
+    thrown = record.get("Exception") if isinstance(record, Thing) else None
+    return isinstance(thrown, Thing) and thrown.kind.endswith("WriteErrorException")
+
+
+def _is_loop(opened: tuple[Any, ...], label: str | None) -> bool:
+    """Whether something that is open in a frame is a loop that `break` or `continue` with this label means."""
+    return bool(opened[0] == "loop" and label in (None, opened[4][0]))
+
+
+def _mixed(name: str) -> Reason:
+    """The reason for a variable that is set both with and without the global scope."""
+    why = f"depends on how the script is started, because it sets both ${name} and $global:{name}"
+    return Reason(why, f"use $script:{name} in both places")
+
+
+def _mixes(root: Scope, name: str, *, is_global: bool) -> bool:
+    """Note that a variable is set; whether it has been both as the script's own and as a global one.
+
+    They are two where the script is called by its name, and one where it is pasted or dot-sourced (about_Scopes).
+    """
+    mark, variables = f"*global {name}", root.variables
+    if is_global:
+        return bool(variables.setdefault(mark, name in variables))
+    if mark in variables:
+        variables[mark] = True
+    return mark in variables

@@ -1,0 +1,291 @@
+"""What belongs to a type: `[math]::Max(1, 2)`, `[int]::MaxValue`, and how an object of it is made.
+
+Sources:  the pages of the types of .NET that scripts use; recorded answers of the shell.
+"""
+
+from __future__ import annotations
+
+import math
+import ntpath
+import re
+from collections.abc import Callable
+from typing import Any
+
+from failsim.commands import harmless_methods
+from failsim.shells.powershell.runtime import builtin_methods, enumerations, members, opaque_types, operators, values
+from failsim.shells.powershell.runtime.formatting import formatted
+from failsim.shells.powershell.runtime.values import (
+    CUSTOM,
+    NOTHING,
+    OPAQUE,
+    Array,
+    Assumed,
+    Block,
+    Date,
+    Growing,
+    Int64,
+    Kind,
+    Reference,
+    Span,
+    Table,
+    Thing,
+    Trouble,
+    Unknown,
+    convert,
+    text_of,
+)
+from failsim.shells.windows_defaults import TEMP, TEMP_FILE
+
+
+def administrator() -> Thing:
+    """Who runs a script: an administrator (assumed), as an identity and as what has its roles."""
+    name = Assumed("CONTOSO\\Administrator", "depends on the account that runs the script, which is unknown")
+    return Thing("System.Security.Principal.WindowsPrincipal", (("Name", name), ("IsAuthenticated", True)), name)
+
+
+_TIMES = {"now": "now", "utcnow": "now", "today": "today"}
+
+
+WATCH = "System.Diagnostics.Stopwatch"
+
+
+def needs_time(of: Any, name: str) -> str:
+    """Which moment a property of the type DateTime, or of a stopwatch, is; empty: it is none."""
+    if isinstance(of, Thing) and of.kind == WATCH and not of.has(OPAQUE):
+        return name.lower() if name.lower() in ("elapsed", "elapsedmilliseconds") else ""
+    if not isinstance(of, Kind):
+        return ""
+    return _TIMES.get(name.lower(), "") if text_of(of).lower() == "system.datetime" else ""
+
+
+def static(of: Kind, name: str) -> Any:
+    """`[of]::name`."""
+    full, low = text_of(of).lower(), name.lower()
+    for kind, (least, most) in values.WHOLE.items():
+        known = "System.Int32" if kind is int else f"System.{kind.__name__}"
+        if full == known.lower() and low in ("maxvalue", "minvalue"):
+            return kind(most if low == "maxvalue" else least)
+    constants: dict[tuple[str, str], Any] = {
+        ("string", "empty"): "",
+        ("math", "pi"): math.pi,
+        ("math", "e"): math.e,
+        ("environment", "newline"): "\r\n",
+        ("double", "nan"): math.nan,
+        ("intptr", "size"): 8,
+        ("io.path", "directoryseparatorchar"): "\\",
+        ("datetime", "minvalue"): Date(-(10**17)),
+        ("datetime", "maxvalue"): Date(10**17),
+        ("timespan", "zero"): Span(0),
+        ("guid", "empty"): "00000000-0000-0000-0000-000000000000",
+    }
+    if (full.removeprefix("system."), low) in constants:
+        return constants[full.removeprefix("system."), low]
+    if (full.removeprefix("system."), low) == ("microsoft.win32.registry", "localmachine"):
+        return members.base_key()
+    found = enumerations.member(text_of(of), name)
+    return Unknown(f"depends on [{of.name}]::{name}, which is unknown") if found is None else found
+
+
+def static_call(of: Kind, name: str, given: list[Any]) -> Any:
+    """`[of]::name(...)`, of a method that asks nobody. Raises Trouble."""
+    full, low = text_of(of).lower(), name.lower()
+    found = _STATIC.get((full.removeprefix("system.").removeprefix("text.regularexpressions."), low))
+    harmless = harmless_methods.is_static(full, low)
+    if found is not None:
+        try:
+            return builtin_methods.applied(found, name, given)
+        except Trouble as trouble:
+            if trouble.name != "NotFollowed" or not harmless or any(isinstance(each, Block) for each in given):
+                raise
+    elif low == "new":
+        return made(text_of(of) if full.startswith("system.") else of.name, given)
+    elif low == "parse" and len(given) == 1 and full != "system.boolean":
+        return convert(text_of(of), given[0])
+    elif low == "tryparse" and len(given) == 2 and isinstance(given[1], Reference) and "int" in full.rpartition(".")[2]:
+        return _try_parse(text_of(of), text_of(given[0]), given[1])
+    if harmless:
+        return opaque_types.result(text_of(of), name, given)
+    raise Trouble(
+        "MethodNotFound", f"Method invocation failed because [{text_of(of)}] does not contain a method named '{name}'."
+    )
+
+
+def _try_parse(kind: str, text: str, into: Reference) -> bool:
+    """`[int]::TryParse(TEXT, [ref]$number)`."""
+    try:
+        number = convert(kind, text) if re.fullmatch(r"\s*[-+]?[0-9]+\s*", text) else None
+    except Trouble:
+        number = None
+    into.variables[into.name] = convert(kind, 0) if number is None else number
+    return number is not None
+
+
+_TABLES = re.compile(
+    r"(?:system\.)?(?:collections\.)?(?:hashtable|(?:generic\.)?dictionary[`\[].*|(?:specialized\.)?ordereddictionary)"
+)
+
+
+def made(kind: str, given: list[Any]) -> Any:
+    """A new object of a type. Raises Trouble."""
+    low = kind.lower()
+    if (found := opaque_types.made(kind, given)) is not None:
+        return found
+    unknown = next((each for each in given if type(each) is Unknown), None)
+    if "arraylist" in low or "generic.list" in low or low.startswith(("list[", "system.list[")):
+        inner = kind[kind.index("[") + 1 : -1] if "[" in kind else ""
+        return unknown or Growing(given[0] if given and isinstance(given[0], list) else (), inner)
+    if _TABLES.fullmatch(low):
+        pairs = given[0].pairs() if given and isinstance(given[0], Table) else ()
+        return unknown or Table(pairs, ordered="ordered" in low, cased=True, generic="[" in low)
+    if low.removeprefix("system.") == "version" and given:
+        return unknown or values.version(".".join(map(text_of, given)))
+    if low.endswith("exception"):
+        text = unknown.why if unknown else text_of(given[0]) if given else ""
+        name = values.ALIASES.get(low, kind)
+        return Thing(name, (("Message", unknown or text),), f"{name}: {text}")
+    if low.endswith(("psobject", "pscustomobject")) or low == "system.object":
+        return Thing(CUSTOM)
+    if low.endswith("timespan") and len(given) in (0, 1, 3, 4) and all(isinstance(each, int) for each in given):
+        units = {
+            1: (0.1,),
+            3: (3_600_000_000, 60_000_000, 1_000_000),
+            4: (86_400_000_000, 3_600_000_000, 60_000_000, 1_000_000),
+        }
+        return Span(int(sum(part * unit for part, unit in zip(given, units.get(len(given), ()), strict=False))))
+    if low.endswith("windowsprincipal") and unknown is None:
+        return administrator()
+    if low in ("string", "system.string") and len(given) < 3 and not any(isinstance(each, list) for each in given):
+        return text_of(given[0]) * (convert("int", given[1]) if len(given) > 1 else 1) if given else ""
+    raise Trouble("TypeNotFound", f"Cannot find type [{kind}].", why=f"creating a [{kind}] object is not supported")
+
+
+def _span_of(unit: int) -> Callable[[Any], Span]:
+    return lambda count: Span(round(values.as_number(count) * unit))
+
+
+def _extreme(pick: Callable[..., Any]) -> Callable[..., Any]:
+    return lambda one, other: pick(values.as_number(one), values.as_number(other))
+
+
+def match(found: re.Match[str] | None) -> Thing:
+    """What a regular expression has found, and its groups."""
+    of = "System.Text.RegularExpressions."
+    names = {} if found is None else {place: name for name, place in found.re.groupindex.items()}
+    places = [] if found is None else sorted(range(found.re.groups + 1), key=names.__contains__)  # named ones are last
+    things = Array(of="Group")
+    for number, place in enumerate(places):
+        part = found[place] if found else None
+        said = ("Value", part or ""), ("Success", part is not None), ("Name", names.get(place, str(number)))
+        things.append(Thing(f"{of}Group", said, part or ""))
+    text = "" if found is None else found[0]
+    whole = (("Success", found is not None), ("Value", text), ("Groups", things), ("Length", len(text)))
+    return Thing(f"{of}Match", (*whole, ("Index", 0 if found is None else found.start())), text)
+
+
+def _is_cased(options: tuple[Any, ...]) -> bool:
+    """Whether a regular expression with these RegexOptions is case-sensitive. Other options are not supported."""
+    named = [text_of(each).lower() for each in options]
+    if named not in ([], ["none"], ["ignorecase"]):
+        raise TypeError
+    return named != ["ignorecase"]
+
+
+def _to_int32(value: Any, base: int = 10) -> Any:
+    number = int(text_of(value), base) if isinstance(value, str) else value
+    return convert("int", number - 2**32 if base != 10 and 2**31 <= number < 2**32 else number)
+
+
+def _to_boolean(value: Any) -> bool:
+    if not isinstance(value, str):
+        return values.truth(value)
+    return bool(("false", "true").index(value.strip().lower()))
+
+
+def _compare(one: Any, other: Any, how: Any = False) -> Any:
+    if not isinstance(how, bool) and builtin_methods.cased(one, (how,)) != builtin_methods.cased(other, (how,)):
+        raise TypeError
+    return operators.order_texts(builtin_methods.cased(one, (how,)), builtin_methods.cased(other, (how,)), cased=True)
+
+
+def _combine(*parts: Any) -> str:
+    return ntpath.join(*map(text_of, parts))
+
+
+def _round(value: Any, digits: Any = 0) -> float:
+    if isinstance(digits, str):  # a MidpointRounding
+        raise TypeError
+    return float(round(values.as_number(value), convert("int", digits)))
+
+
+_STATIC: dict[tuple[str, str], Callable[..., Any]] = {
+    ("math", "max"): _extreme(max),
+    ("math", "min"): _extreme(min),
+    ("math", "abs"): lambda value: abs(values.as_number(value)),
+    ("math", "round"): _round,
+    ("math", "floor"): lambda value: float(math.floor(values.as_number(value))),
+    ("math", "ceiling"): lambda value: float(math.ceil(values.as_number(value))),
+    ("math", "truncate"): lambda value: float(math.trunc(values.as_number(value))),
+    ("math", "pow"): lambda value, power: float(values.as_number(value)) ** float(values.as_number(power)),
+    ("math", "sqrt"): lambda value: math.sqrt(values.as_number(value)),
+    ("string", "isnullorempty"): lambda text: not text_of(text),
+    ("string", "isnullorwhitespace"): lambda text: not text_of(text).strip(),
+    ("string", "join"): lambda by, *items: text_of(by).join(
+        text_of(item) for item in (items[0] if len(items) == 1 and isinstance(items[0], list) else items)
+    ),
+    ("string", "format"): lambda template, *given: formatted(
+        text_of(template), list(given[0]) if len(given) == 1 and isinstance(given[0], list) else list(given)
+    ),
+    ("string", "concat"): lambda *items: "".join(text_of(item, "") for item in items),
+    ("string", "equals"): lambda one, other, *how: builtin_methods.cased(one, how) == builtin_methods.cased(other, how),
+    ("string", "compare"): _compare,
+    ("convert", "toint32"): _to_int32,
+    ("convert", "toint64"): lambda value, base=10: (
+        Int64(int(text_of(value), base)) if isinstance(value, str) else convert("long", value)
+    ),
+    ("convert", "tostring"): lambda value, base=10: _in_base(value, base),
+    ("convert", "toboolean"): _to_boolean,
+    ("boolean", "parse"): lambda text: _to_boolean(text_of(text)),
+    ("collections.hashtable", "synchronized"): lambda table: table,
+    ("convert", "tobyte"): lambda value, base=10: convert(
+        "byte", int(text_of(value), base) if isinstance(value, str) else value
+    ),
+    ("regex", "escape"): lambda text: re.sub(r"([\\*+?|{\[()^$.# ])", r"\\\1", text_of(text)),
+    ("regex", "ismatch"): lambda text, pattern, *how: operators.matched(text, pattern, _is_cased(how)) is not None,
+    ("regex", "replace"): lambda text, pattern, by, *how: operators.binary(
+        "creplace" if _is_cased(how) else "replace", text, Array([pattern, by])
+    ),
+    ("regex", "match"): lambda text, pattern, *how: match(operators.matched(text, pattern, _is_cased(how))),
+    ("regex", "matches"): lambda text, pattern, *how: Array(
+        map(match, operators.expression(text_of(pattern), _is_cased(how)).finditer(text_of(text)))
+    ),
+    ("regex", "split"): lambda text, pattern, *how: operators.binary(
+        "csplit" if _is_cased(how) else "split", text, pattern
+    ),
+    ("security.principal.windowsidentity", "getcurrent"): administrator,
+    ("guid", "newguid"): lambda: Assumed(
+        "00000000-0000-4000-8000-000000000001", "depends on a random GUID", marks=True
+    ),
+    ("timespan", "fromseconds"): _span_of(1_000_000),
+    ("timespan", "fromminutes"): _span_of(60_000_000),
+    ("timespan", "fromhours"): _span_of(3_600_000_000),
+    ("timespan", "frommilliseconds"): _span_of(1000),
+    ("timespan", "fromdays"): _span_of(86_400_000_000),
+    ("io.path", "combine"): _combine,
+    ("io.path", "getfilename"): lambda path: ntpath.basename(text_of(path)),
+    ("io.path", "getfilenamewithoutextension"): lambda path: ntpath.splitext(ntpath.basename(text_of(path)))[0],
+    ("io.path", "getextension"): lambda path: ntpath.splitext(text_of(path))[1],
+    ("io.path", "getdirectoryname"): lambda path: ntpath.dirname(text_of(path)),
+    ("io.path", "gettemppath"): lambda: f"{TEMP}\\",
+    ("io.path", "gettempfilename"): lambda: TEMP_FILE,
+    ("char", "isdigit"): lambda char: text_of(char).isdigit(),
+    ("char", "isletter"): lambda char: text_of(char).isalpha(),
+    ("array", "reverse"): lambda items: items.reverse() or NOTHING,
+    ("array", "indexof"): builtin_methods.place_of,
+}
+
+
+def _in_base(value: Any, base: int) -> str:
+    if base == 10:
+        return text_of(value)
+    whole = convert("long", value) % 2 ** (32 if type(value) is int else 64)
+    return format(whole, "box"[(2, 8, 16).index(base)])

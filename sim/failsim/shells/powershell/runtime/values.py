@@ -1,0 +1,854 @@
+"""PowerShell's values, and how one type becomes another.
+
+An `int` is an Int32, a `float` a Double, a `str` a String; the other types of .NET are classes of their own, so that a
+value knows what it is. Arrays, tables and objects are shared by reference, as there.
+
+Sources:  about_Type_Conversion, about_Booleans, about_Numeric_Literals; MS-PSLS 6; recorded answers of the shell.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterable, Iterator
+from decimal import Decimal, InvalidOperation
+from typing import Any
+
+from failsim.shells.powershell.runtime import enumerations
+from failsim.shells.powershell.runtime.enumerations import Member
+
+
+class Trouble(Exception):  # noqa: N818 - an error of the script, which it may catch
+    """The script meets an error: its id, what it says, and the type of its exception."""
+
+    def __init__(
+        self, name: str, text: str, kind: str = "System.Management.Automation.RuntimeException", why: str = ""
+    ) -> None:
+        """`why`: the reason to report to the user, if `text` is not suitable."""
+        self.why = why
+        self.name = name
+        self.text = text
+        self.kind = kind
+        super().__init__(text)
+
+
+class Int64(int):
+    """A long."""
+
+
+class UInt32(int):
+    """An unsigned number of 32 bits."""
+
+
+class UInt64(int):
+    """An unsigned number of 64 bits."""
+
+
+class Int16(int):
+    """A short."""
+
+
+class UInt16(int):
+    """An unsigned short."""
+
+
+class Byte(int):
+    """A byte."""
+
+
+class SByte(int):
+    """A byte with a sign."""
+
+
+class Single(float):
+    """A float of 32 bits."""
+
+
+class Char(str):
+    """One character."""
+
+    __slots__ = ()
+
+
+WHOLE: dict[type, tuple[int, int]] = {
+    int: (-(2**31), 2**31 - 1),
+    Int64: (-(2**63), 2**63 - 1),
+    UInt32: (0, 2**32 - 1),
+    UInt64: (0, 2**64 - 1),
+    Int16: (-(2**15), 2**15 - 1),
+    UInt16: (0, 2**16 - 1),
+    Byte: (0, 255),
+    SByte: (-128, 127),
+}
+"""The whole numbers, and what they hold."""
+
+
+class Array(list[Any]):
+    """An array; `of` is the type of its elements as it is written in brackets.
+
+    `gaps`: where an empty pipeline stood when it was made: `$null` there is not handed on.
+    """
+
+    __slots__ = ("gaps", "of")
+
+    def __init__(self, items: Iterable[Any] = (), of: str = "object", gaps: tuple[int, ...] = ()) -> None:
+        super().__init__(items)
+        self.gaps = gaps
+        self.of = of
+
+
+class Growing(list[Any]):
+    """An ArrayList, or a List of some type."""
+
+    __slots__ = ("of",)
+
+    def __init__(self, items: Iterable[Any] = (), of: str = "") -> None:
+        super().__init__(items)
+        self.of = of
+
+
+INPUT = "PipelineInput"
+"""The element type of an array that stands for `$input` before it is read."""
+KEYS = "KeyCollection"
+"""The element type of an array that stands for the `Keys` or `Values` of a table."""
+
+
+class Table:
+    """A hashtable. `ordered` is what `[ordered]` makes; `cased`: its keys are case-sensitive, as with New-Object.
+
+    `generic`: it is a Dictionary of .NET. `unknown`: it was given an unknown key, so any entry may have changed.
+    `views`: its `Keys` and `Values`, once they are asked for; they follow every change.
+    """
+
+    __slots__ = ("cased", "generic", "items", "ordered", "unknown", "views")
+
+    def __init__(
+        self,
+        items: Iterable[tuple[Any, Any]] = (),
+        *,
+        ordered: bool = False,
+        cased: bool = False,
+        generic: bool = False,
+    ) -> None:
+        self.items: dict[Any, tuple[Any, Any]] = {}
+        self.ordered, self.cased, self.generic = ordered, cased, generic
+        self.unknown: Unknown | None = None
+        self.views: tuple[Array, ...] = ()
+        for key, value in items:
+            self.put(key, value)
+
+    def _slot(self, key: Any) -> Any:
+        return str(key) if self.cased and isinstance(key, str) else folded(key)
+
+    def get(self, key: Any) -> Any:
+        return plain(self.held(key))
+
+    def held(self, key: Any) -> Any:
+        """The value as it was stored, which may be NOTHING."""
+        found = self.items.get(self._slot(key))
+        return self.unknown or (None if found is None else found[1])
+
+    def has(self, key: Any) -> bool:
+        return self._slot(key) in self.items
+
+    def put(self, key: Any, value: Any) -> None:
+        if type(key) is Unknown:
+            self.unknown = Unknown(key.why)
+        else:
+            known = self.items.get(self._slot(key))
+            self.items[self._slot(key)] = (key if known is None else known[0], value)
+        self._changed()
+
+    def drop(self, key: Any) -> None:
+        if type(key) is Unknown:
+            self.unknown = Unknown(key.why)
+        self.items.pop(self._slot(key), None)
+        self._changed()
+
+    def clear(self) -> None:
+        self.items, self.unknown = {}, None
+        self._changed()
+
+    def pairs(self) -> Iterator[tuple[Any, Any]]:
+        """Its keys and values. Raises Unclear."""
+        if self.unknown is not None:
+            raise Unclear(self.unknown)
+        return ((key, plain(value)) for key, value in self.items.values())
+
+    def view(self, *, of_values: bool) -> Array:
+        """Its `Keys` or its `Values`."""
+        if not self.views:
+            self.views = Array(of=KEYS), Array(of=KEYS)
+            self._changed()
+        return self.views[of_values]
+
+    def _changed(self) -> None:
+        for side, view in enumerate(self.views):
+            view[:] = [self.unknown] if self.unknown else [pair[side] for pair in self.pairs()]
+
+
+class Thing:
+    """An object with properties. `kind`: its type; `text`: what it says as a text, where that is no property.
+
+    A member whose name starts with `*` is the interpreter's own.
+    """
+
+    __slots__ = ("kind", "members", "text")
+
+    def __init__(self, kind: str, members: Iterable[tuple[str, Any]] = (), text: str | None = None) -> None:
+        self.kind = kind
+        self.members: dict[str, tuple[str, Any]] = {name.lower(): (name, value) for name, value in members}
+        self.text = text
+
+    def get(self, name: str) -> Any:
+        return plain(self.held(name))
+
+    def held(self, name: str) -> Any:
+        """The value as it was stored, which may be NOTHING."""
+        found = self.members.get(name.lower())
+        return None if found is None else found[1]
+
+    def has(self, name: str) -> bool:
+        return name.lower() in self.members
+
+    def put(self, name: str, value: Any) -> None:
+        known = self.members.get(name.lower())
+        self.members[name.lower()] = (name if known is None else known[0], value)
+
+    def pairs(self) -> list[tuple[str, Any]]:
+        """The properties that a script can see."""
+        return [(name, plain(value)) for name, value in self.members.values() if not name.startswith("*")]
+
+
+OPAQUE = "*opaque"
+"""The member of an object whose state is not modelled (see `opaque`): its harmless methods, or `*` for all."""
+CUSTOM = "System.Management.Automation.PSCustomObject"
+CMDLET = "System.Management.Automation.PSScriptCmdlet"
+
+
+class Kind:
+    """A type as a value: `[string]`."""
+
+    __slots__ = ("name",)
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+
+
+class Date:
+    """A moment: microseconds since the run began (in a check that is no number), and what that was on the calendar."""
+
+    __slots__ = ("at",)
+
+    def __init__(self, at: Any) -> None:
+        self.at = at
+
+
+class Span:
+    """A TimeSpan, in microseconds."""
+
+    __slots__ = ("length",)
+
+    def __init__(self, length: Any) -> None:
+        self.length = length
+
+
+class Block:
+    """A script block. `code` is what it runs, `text` what stands in its braces."""
+
+    __slots__ = ("code", "text")
+
+    def __init__(self, code: Any, text: str) -> None:
+        self.code = code
+        self.text = text
+
+
+class Reference:
+    """`[ref]$x`: the variable of this name among these."""
+
+    __slots__ = ("name", "variables")
+
+    def __init__(self, variables: dict[str, Any], name: str) -> None:
+        self.variables, self.name = variables, name
+
+
+class Dashed(str):
+    """`-Name` among the `$args` of a function: splatted, it is a parameter again."""
+
+    __slots__ = ()
+
+
+class Switch:
+    """A switch that is given or not."""
+
+    __slots__ = ("on",)
+
+    def __init__(self, on: bool) -> None:
+        self.on = on
+
+
+class Unknown:
+    """What nobody knows here, and all that is made of it. `why`: what depends on it, ends in this.
+
+    `begins`: how it begins, as far as that is known, where it is a text. `among`: all that it can be, where that is
+    known, and first what it is by the scenario alone. `about`: the key whose presence is in question.
+    """
+
+    __slots__ = ("about", "among", "begins", "why")
+
+    def __init__(self, why: str, begins: str = "", among: tuple[Any, ...] = (), about: str = "") -> None:
+        self.why = why
+        self.begins = begins
+        self.among = among
+        self.about = about
+
+
+class Assumed(str):
+    """A text that is another one in reality, such as a date or who runs the script: it serves as any, but what it says
+    is not known. `why`: what depends on it, ends in this.
+
+    `marks`: it only marks what it stands in, as a date does a line of a log, which says something by itself.
+    """
+
+    why: str
+    marks: bool
+
+    def __new__(cls, text: str, why: str, marks: bool = False) -> Assumed:
+        made = super().__new__(cls, text)
+        made.why = why
+        made.marks = marks
+        return made
+
+    def __reduce__(self) -> tuple[type, tuple[str, str, bool]]:
+        return Assumed, (str(self), self.why, self.marks)
+
+
+def supposed(made: Any, assumed: Assumed) -> Any:
+    """What was made of a text that is another one in reality."""
+    if isinstance(made, list):
+        return Array((supposed(each, assumed) for each in made), getattr(made, "of", "object"))
+    stays = type(made) is str and made and (not assumed.marks or made in assumed)
+    return Assumed(made, assumed.why, assumed.marks) if stays else made
+
+
+class Unclear(Exception):  # noqa: N818 - no error of the script's
+    """Something would have to know an `Unknown` to go on."""
+
+    def __init__(self, value: Unknown) -> None:
+        self.value = value
+        super().__init__(value.why)
+
+
+def not_modelled(what: str) -> Unclear:
+    """The exception for something that PowerShell can compute and this interpreter cannot."""
+    return Unclear(Unknown(f"depends on {what}, which is not supported"))
+
+
+class Nothing:
+    """What a command without output comes to: `$null`, but a pipeline hands nothing on of it."""
+
+    __slots__ = ()
+
+    def __reduce__(self) -> str:
+        return "NOTHING"
+
+
+NOTHING = Nothing()
+
+
+def plain(value: Any) -> Any:
+    """The value, with `$null` for the output of an empty pipeline."""
+    return None if value is NOTHING else value
+
+
+def folded(key: Any) -> Any:
+    """A key as a table finds it."""
+    if isinstance(key, str):
+        return ("char", str(key)) if isinstance(key, Char) else key.lower()
+    if isinstance(key, bool | int | float | Decimal) or key is None:
+        return type(key).__name__, key
+    return "object", id(key)
+
+
+def is_list(value: Any) -> bool:
+    return isinstance(value, list)
+
+
+def each(value: Any) -> list[Any]:
+    """What a pipeline hands on, one by one."""
+    if isinstance(value, list):
+        return list(value)
+    return [] if value is NOTHING else [value]
+
+
+def handed_on(value: Any) -> list[Any]:
+    """The same without the gaps of an array."""
+    gaps = value.gaps if isinstance(value, Array) else ()
+    return [item for at, item in enumerate(value) if item is not None or at not in gaps] if gaps else each(value)
+
+
+def collected(items: list[Any]) -> Any:
+    """What a pipeline comes to as one value: with something that is not known in it, nobody knows even how many."""
+    if not items:
+        return NOTHING
+    unknown = next((item for item in items if type(item) is Unknown), None)
+    if unknown is not None:
+        return unknown
+    return items[0] if len(items) == 1 else Array(items)
+
+
+# --- names of types -----------------------------------------------------------------------------------------
+
+_SHORT = {
+    bool: "Boolean", int: "Int32", float: "Double", str: "String", Decimal: "Decimal", Char: "Char", Single: "Single",
+    Table: "Hashtable", Block: "ScriptBlock", Date: "DateTime", Span: "TimeSpan", Kind: "RuntimeType",
+    Switch: "SwitchParameter", Growing: "ArrayList",
+}  # fmt: skip
+ALIASES = {
+    "int": "System.Int32", "int32": "System.Int32", "long": "System.Int64", "int64": "System.Int64",
+    "uint32": "System.UInt32", "uint": "System.UInt32", "uint64": "System.UInt64", "ulong": "System.UInt64",
+    "int16": "System.Int16", "short": "System.Int16", "uint16": "System.UInt16", "ushort": "System.UInt16",
+    "byte": "System.Byte", "sbyte": "System.SByte", "bool": "System.Boolean", "boolean": "System.Boolean",
+    "string": "System.String", "char": "System.Char", "double": "System.Double", "float": "System.Single",
+    "single": "System.Single", "decimal": "System.Decimal", "object": "System.Object", "psobject": CUSTOM,
+    "pscustomobject": CUSTOM, "hashtable": "System.Collections.Hashtable", "array": "System.Array",
+    "datetime": "System.DateTime", "timespan": "System.TimeSpan", "void": "System.Void", "regex": "System.Regex",
+    "scriptblock": "System.Management.Automation.ScriptBlock", "switch": "System.Management.Automation.SwitchParameter",
+    "ordered": "System.Collections.Specialized.OrderedDictionary", "math": "System.Math", "convert": "System.Convert",
+    "guid": "System.Guid", "version": "System.Version", "xml": "System.Xml.XmlDocument", "type": "System.Type",
+    "exception": "System.Exception", "environment": "System.Environment", "ref": "System.Ref", "enum": "System.Enum",
+    "collections.arraylist": "System.Collections.ArrayList", "arraylist": "System.Collections.ArrayList",
+}  # fmt: skip
+
+
+def type_name(value: Any) -> str:
+    """The name that `.GetType().Name` has."""
+    if isinstance(value, Array):
+        return f"{short(value.of)}[]"
+    if isinstance(value, Growing) and value.of:
+        return "List`1"
+    if isinstance(value, Table) and value.ordered:
+        return "OrderedDictionary"
+    if isinstance(value, Thing | Member):
+        return full_name(value).rpartition(".")[2]
+    return _SHORT.get(type(value), type(value).__name__)
+
+
+def full_name(value: Any) -> str:
+    """The name with its namespace."""
+    if isinstance(value, Thing):
+        return value.kind
+    if isinstance(value, Member):
+        return value.of
+    if isinstance(value, Table):
+        return ALIASES["ordered" if value.ordered else "hashtable"]
+    if isinstance(value, Growing):
+        return "System.Collections.ArrayList"
+    if isinstance(value, Block | Switch):
+        return f"System.Management.Automation.{type_name(value)}"
+    return f"System.{type_name(value)}"
+
+
+def short(name: str) -> str:
+    """The last part of a type that is written in brackets."""
+    if name.endswith("[]"):
+        return f"{short(name[:-2])}[]"
+    return ALIASES.get(name.lower(), name).rpartition(".")[2]
+
+
+# --- texts --------------------------------------------------------------------------------------------------
+
+
+def text_of(value: Any, joint: str = " ") -> str:
+    """The value as a text, as in `"$value"`."""
+    match value:
+        case None | Nothing():
+            return ""
+        case str():
+            return str(value)
+        case bool():
+            return "True" if value else "False"
+        case int():
+            return str(int(value))
+        case float():
+            return real_text(value)
+        case Decimal():
+            return format(value, "f")
+        case list():
+            return joint.join(map(within, value))
+        case Thing():
+            return thing_text(value)
+        case Kind():
+            return ALIASES.get(value.name.lower(), value.name)
+        case Block():
+            return value.text
+        case Switch():
+            return str(value.on)
+        case Date():
+            from failsim.shells.powershell.runtime.dates import shown  # noqa: PLC0415 - needs the calendar
+
+            return shown(value, "MM/dd/yyyy HH:mm:ss")
+        case Span():
+            return span_text(value)
+        case Unknown():
+            raise Unclear(value)
+    return full_name(value)
+
+
+def thing_text(value: Thing) -> str:
+    if value.text is not None:
+        return value.text
+    if value.kind == CUSTOM:
+        inner = "; ".join(f"{name}={within(each)}" for name, each in value.pairs())
+        return f"@{{{inner}}}"
+    if value.has(OPAQUE):
+        raise not_modelled(f"converting [{type_name(value)}] to a string")
+    return value.kind
+
+
+def within(value: Any) -> str:
+    """What a property says within the text of its object."""
+    if isinstance(value, Thing) and value.kind == CUSTOM:
+        return ""
+    return full_name(value) if isinstance(value, list) else text_of(value)
+
+
+def span_text(value: Span) -> str:
+    length = int(value.length)
+    sign, length = ("-" if length < 0 else ""), abs(length)
+    days, rest = divmod(length, 86_400_000_000)
+    hours, rest = divmod(rest, 3_600_000_000)
+    minutes, rest = divmod(rest, 60_000_000)
+    seconds, micros = divmod(rest, 1_000_000)
+    fraction = f".{micros:06}0" if micros else ""
+    return f"{sign}{f'{days}.' if days else ''}{hours:02}:{minutes:02}:{seconds:02}{fraction}"
+
+
+def real_text(value: float) -> str:
+    """A Double with up to 15 digits, as Windows PowerShell shows it."""
+    if math.isnan(value):
+        return "NaN"
+    if math.isinf(value):
+        return "Infinity" if value > 0 else "-Infinity"
+    if value == 0:
+        return "0"
+    digits = f"{value:.{7 if isinstance(value, Single) else 15}g}"
+    mantissa, _, exponent = digits.partition("e")
+    if not exponent:
+        return digits
+    power = int(exponent)
+    if 0 <= power < 15:
+        return format(Decimal(digits), "f")
+    if -5 <= power < 0:
+        return format(Decimal(digits), "f")
+    return f"{mantissa}E{'+' if power >= 0 else '-'}{abs(power):02}"
+
+
+# --- truth and numbers --------------------------------------------------------------------------------------
+
+
+def truth(value: Any) -> bool:
+    """Whether a condition holds with this value (about_Booleans)."""
+    match value:
+        case None:
+            return False
+        case Char():
+            return value != "\0"
+        case Member():
+            if not value.number:  # no document says it
+                raise Unclear(
+                    Unknown(f"depends on whether the enum value {value} (0) counts as true, which is undocumented")
+                )
+            return True
+        case str() | bool() | int() | float() | Decimal():
+            return bool(value)
+        case list():
+            if len(value) == 1:
+                return True if isinstance(value[0], list) and value[0] else truth(value[0])
+            return bool(value)
+        case Switch():
+            return value.on
+        case Unknown():
+            raise Unclear(value)
+    return True
+
+
+_WHOLE = re.compile(r"\s*[-+]?\d+\s*")
+_HEX = re.compile(r"\s*([-+]?)0x([0-9a-f]+)\s*", re.IGNORECASE)
+_REAL = re.compile(r"\s*[-+]?(?:\d[\d,]*\.?\d*|\.\d+)(?:e[-+]?\d+)?\s*", re.IGNORECASE)
+
+
+def number_of_text(text: str) -> int | float | None:
+    """The number that a text is; None: it is none. An empty one is 0."""
+    if not text.strip():
+        return 0 if not text else None
+    found = _HEX.fullmatch(text)
+    if found is not None:
+        return sized(int(found[2], 16) * (-1 if found[1] == "-" else 1))
+    if len(text) > 400:
+        return None
+    if _WHOLE.fullmatch(text):
+        return sized(int(text))
+    if _REAL.fullmatch(text):
+        return float(text.replace(",", ""))
+    if re.fullmatch(r"\s*[-+]?[0-9.]+[kmgtp]b\s*", text, re.IGNORECASE):
+        raise not_modelled(f"the conversion of '{text}' to a number")
+    return None
+
+
+def sized(number: int) -> int | float:
+    """A whole number in the first type that holds it."""
+    if -(2**31) <= number < 2**31:
+        return number
+    if -(2**63) <= number < 2**63:
+        return Int64(number)
+    return float(number)
+
+
+def as_number(value: Any, wanted: str = "System.Int32") -> Any:
+    """The operand of a calculation. Raises Trouble."""
+    match value:
+        case None:
+            return 0
+        case bool():
+            return int(value)
+        case Char():
+            return ord(value)
+        case Member():
+            return value.number
+        case Assumed():
+            raise Unclear(Unknown(value.why))
+        case str():
+            found = number_of_text(value)
+            if found is None:
+                raise cannot_convert(value, wanted)
+            return found
+        case int() | float() | Decimal():
+            return value
+        case Switch():
+            return int(value.on)
+        case Unknown():
+            raise Unclear(value)
+    return None
+
+
+def cannot_convert(value: Any, wanted: str) -> Trouble:
+    """The error of a conversion from this value."""
+    name = "InvalidCastFromStringToInteger" if isinstance(value, str) else "ConvertToFinalInvalidCastException"
+    if isinstance(value, str) and wanted in ("System.Double", "System.Single"):
+        name = "InvalidCastFromStringToDoubleOrSingle"
+    reason = '. Error: "Input string was not in a correct format."' if isinstance(value, str) else "."
+    described = f'value "{text_of(value)}"' if not isinstance(value, list | Thing | Table) else "the value"
+    return Trouble(name, f'Cannot convert {described} to type "{wanted}"{reason}')
+
+
+def rounded(number: float | Decimal) -> int:
+    """The whole number next to it; a half goes to the even one."""
+    return round(number)
+
+
+def to_whole(value: Any, kind: type, name: str) -> int:
+    """A value as a whole number of this type. Raises Trouble."""
+    number = as_number(value, name)
+    if number is None:
+        if isinstance(value, list) and len(value) == 1:
+            return to_whole(value[0], kind, name)
+        raise cannot_convert(value, name)
+    if isinstance(number, float | Decimal):
+        if not math.isfinite(number):
+            raise cannot_convert(value, name)
+        number = rounded(number)
+    low, high = WHOLE[kind]
+    if not low <= number <= high:
+        text = f'Cannot convert value "{text_of(value)}" to type "{name}": it is too large or too small.'
+        raise Trouble("InvalidCastIConvertible", text, "System.Management.Automation.PSInvalidCastException")
+    whole: int = kind(number)
+    return whole
+
+
+_KINDS: dict[str, type] = {
+    "System.Int32": int, "System.Int64": Int64, "System.UInt32": UInt32, "System.UInt64": UInt64, "System.Int16": Int16,
+    "System.UInt16": UInt16, "System.Byte": Byte, "System.SByte": SByte,
+}  # fmt: skip
+
+
+_SPAN = re.compile(r"(?:([0-9]{1,7})\.)?([01]?[0-9]|2[0-3]):([0-5]?[0-9])(?::([0-5]?[0-9]))?")
+
+
+_OCTET = "(?:25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])"
+_USUAL_FORMS = {
+    "guid": "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}",
+    **dict.fromkeys(("ipaddress", "net.ipaddress"), rf"{_OCTET}(?:\.{_OCTET}){{3}}"),
+    "mailaddress": r"[\w.+-]+@[\w.-]+",
+    **dict.fromkeys(("uri", "regex"), ".*"),
+}
+"""Types that are kept as their text, and the texts that are certainly valid for each."""
+
+
+def convert(name: str, value: Any) -> Any:
+    """`[name]value`. Raises Trouble."""
+    if type(value) is Unknown:
+        raise Unclear(value)
+    if name.endswith("[]"):
+        inner = name[:-2]
+        if is_of(value, name):  # no conversion, so no copy
+            return value
+        items = value if isinstance(value, list) else [] if value is None and inner.lower() != "object" else [value]
+        if isinstance(value, str) and inner.lower() == "char":
+            items = [Char(char) for char in value]
+        if value is None:
+            return None
+        return Array((convert(inner, item) for item in items), inner)
+    full = ALIASES.get(name.lower(), name if name.lower().startswith("system.") else f"System.{name}")
+    low = full.lower()
+    for known, whole in _KINDS.items():
+        if low == known.lower():
+            return to_whole(value, whole, known)
+    match low:
+        case "system.string":
+            return value if isinstance(value, Assumed) else text_of(value)
+        case "system.boolean":
+            return truth(value)
+        case "system.double" | "system.single":
+            number = as_number(value, "System.Double" if low == "system.double" else "System.Single")
+            if number is None:
+                if isinstance(value, list) and len(value) == 1:
+                    return convert(name, value[0])
+                raise cannot_convert(value, full)
+            return float(number) if low == "system.double" else Single(number)
+        case "system.decimal":
+            number = as_number(value, full)
+            if number is None:
+                raise cannot_convert(value, full)
+            try:
+                return Decimal(text_of(value).strip() or "0") if isinstance(value, str) else Decimal(str(number))
+            except InvalidOperation:
+                return Decimal(str(number))
+        case "system.char":
+            if isinstance(value, str) and len(value) == 1:
+                return Char(value)
+            if isinstance(value, int) and not isinstance(value, bool) and 0 <= value < 65536:
+                return Char(chr(value))
+            raise Trouble(
+                "InvalidCastParseTargetInvocation", f'Cannot convert value "{text_of(value)}" to type "{full}".'
+            )
+        case "system.array" if isinstance(value, list) and getattr(value, "of", "") == KEYS:
+            return Array(value)
+        case "system.object" | "system.array" if low == "system.object" or isinstance(value, list):
+            return value
+        case "system.array":
+            return None if value is None else Array([value])
+        case "system.void":
+            return None
+        case "system.management.automation.psobject":
+            return value
+        case "system.management.automation.switchparameter":
+            return Switch(truth(value))
+        case "system.management.automation.scriptblock" if value is None or isinstance(value, Block):
+            return value
+        case "system.management.automation.pscustomobject":
+            return _custom(value) if isinstance(value, Table) and name.lower() != "psobject" else value
+        case "system.collections.specialized.ordereddictionary":
+            return Table(_stored(value), ordered=True) if isinstance(value, Table) else value
+        case "system.collections.hashtable":
+            if value is None or isinstance(value, Table):
+                return Table(_stored(value)) if value is not None and value.ordered else value
+            raise cannot_convert(value, full)
+        case "system.collections.arraylist":
+            return Growing(each(value) if value is not None else ())
+        case "system.datetime":
+            from failsim.shells.powershell.runtime.dates import read_date  # noqa: PLC0415 - needs the calendar
+
+            return value if isinstance(value, Date) else read_date(text_of(value))
+        case "system.timespan":
+            if isinstance(value, Span):
+                return value
+            clock = _SPAN.fullmatch(value) if isinstance(value, str) else None
+            if clock is not None:
+                days, hours, minutes, seconds = (int(part or 0) for part in clock.groups())
+                return Span((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1_000_000)
+            return Span(int(as_number(value) or 0) * (864_000_000_000 if isinstance(value, str) else 1) // 10)
+        case "system.type":
+            if "." in text_of(value) and not text_of(value).lower().startswith(("system.", "microsoft.")):
+                raise cannot_convert(value, full)  # one that only Add-Type brings
+            return value if isinstance(value, Kind) else Kind(text_of(value))
+        case "system.ref":
+            return value if isinstance(value, Reference) else Reference({"": value}, "")
+    if low.startswith(("system.collections.generic.list[", "system.list[")):
+        inner = name[name.index("[") + 1 : -1]
+        return Growing((convert(inner, item) for item in each(value)) if value is not None else (), inner)
+    if low == "system.version":
+        return version(text_of(value))
+    if isinstance(value, Thing) and value.kind.lower().endswith(low.rpartition(".")[2]):
+        return value
+    if low.endswith((".pscredential", ".securestring")):
+        return None if value is None else Unknown("depends on a credential, which is unknown")
+    usual = _USUAL_FORMS.get(low.removeprefix("system."))
+    if usual is not None:
+        if not re.fullmatch(usual, text_of(value), re.IGNORECASE | re.DOTALL):
+            raise not_modelled(f"the conversion of '{text_of(value)}' to [{name}]")
+        return Thing(full, (), text_of(value))
+    if low in ("system.wmiclass", "system.wmi", "system.wmisearcher", "system.adsi"):
+        return Unknown(f"depends on a [{name}] object, which is not simulated")
+    if enumerations.find(name) is not None:
+        found = enumerations.member(name, text_of(value if not isinstance(value, Member) else value.number))
+        if found is None and (not text_of(value).isalpha() or enumerations.begins_one(name, text_of(value))):
+            raise not_modelled(f"the conversion of '{text_of(value)}' to [{short(name)}]")  # flags, or an abbreviation
+        if found is None:
+            raise cannot_convert(value, name)
+        return found
+    raise Trouble("TypeNotFound", f"Unable to find type [{name}].", why=f"type [{name}] is not supported")
+
+
+def _stored(table: Table) -> list[tuple[Any, Any]]:
+    return [(key, table.held(key)) for key, _ in table.pairs()]
+
+
+def _custom(table: Table) -> Thing:
+    """`[pscustomobject]@{ ... }`; `PSTypeName` names the type and is no property."""
+    named = ((text_of(key), value) for key, value in _stored(table))
+    return Thing(CUSTOM, (pair for pair in named if pair[0].lower() != "pstypename"))
+
+
+def version(text: str) -> Thing:
+    """`[version]'5.1.17763'`. Raises Trouble."""
+    parts = text.split(".")
+    if not 2 <= len(parts) <= 4 or not all(part.isdecimal() for part in parts):
+        raise Trouble("InvalidCastParseTargetInvocation", f'Cannot convert value "{text}" to type "System.Version".')
+    names = ("Major", "Minor", "Build", "Revision")
+    numbers = [int(part) for part in parts] + [-1] * (4 - len(parts))
+    return Thing("System.Version", zip(names, numbers, strict=True), text)
+
+
+def is_of(value: Any, name: str) -> bool:
+    """`value -is [name]`."""
+    full = ALIASES.get(name.lower(), name if name.lower().startswith("system.") else f"System.{name}").lower()
+    if value is None:
+        return False
+    if full == "system.object":
+        return True
+    if name.endswith("[]"):
+        return isinstance(value, Array) and short(value.of).lower() == short(name[:-2]).lower()
+    if full == "system.array":
+        return isinstance(value, Array) and value.of != KEYS
+    if full == "system.collections.ienumerable":
+        return isinstance(value, list | Table | str) and not isinstance(value, Member | Char)
+    if full in (CUSTOM.lower(), "system.management.automation.psobject"):
+        return isinstance(value, Thing)
+    if full in ("system.collections.idictionary", "system.idictionary"):
+        return isinstance(value, Table)
+    if re.fullmatch("I[A-Z][a-z].*", name.partition("[")[0].rpartition(".")[2]) or full == "system.enum":
+        raise not_modelled(f"a test of [{type_name(value)}] against the type [{name}]")
+    if full == "system.valuetype":
+        return isinstance(value, bool | int | float | Decimal | Char)
+    if full == "system.exception":
+        return isinstance(value, Thing) and value.kind.endswith("Exception")
+    return full_name(value).lower() == full or type_name(value).lower() == full.rpartition(".")[2]
+
+
+def shown(value: Any) -> str:
+    """Any value as a text, for comparing two runs; `?` if it is not known."""
+    try:
+        return "?" if type(value) is Unknown else text_of(value)
+    except (Unclear, Trouble):
+        return "?"

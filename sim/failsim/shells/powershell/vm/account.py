@@ -1,0 +1,155 @@
+"""Closes the account of a PowerShell script: each command that could change something is checked against the evidence.
+
+Holds:    a command is left out of the account only if the interpreter has recorded that it was executed, or has
+          reported it already. It is "not reached" only with a recorded reason. Every other command is unresolved.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from failsim.history.account import Entry, Status
+from failsim.shells.powershell.library import side_effects
+from failsim.shells.powershell.runtime.command_sites import BODY, COMMAND, numbers, plain_name
+from failsim.shells.powershell.runtime.coverage import Evidence, reason_for
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.reasons import Reason
+
+Finding = tuple[Status, str]
+
+_NO_EVIDENCE = "failsim did not run this command, but PowerShell might"
+_NEVER_RUN = "the script block that contains it was never run"
+_ONLY_FUNCTIONS = Reason(
+    "the file defines functions but never calls them", "call one with --call 'FUNCTION -Parameter VALUE'"
+)
+_MOST_CALLERS = 30
+_PER_CALL = ("_", "psitem", "args", "input", "matches")
+"""Variables that PowerShell sets for each call, item or match."""
+
+
+def entries(shell: Shell) -> list[Entry]:
+    """The commands of a script that has ended, and of the files it called, that are unresolved or were not reached."""
+    return list(dict.fromkeys(_Closing(shell).entries()))
+
+
+class _Closing:
+    """`changing`: for each text, the points that could change something with the values that the script has set."""
+
+    def __init__(self, shell: Shell) -> None:
+        self.shell = shell
+        self.all = list(shell.evidence.values())
+        self.changing = side_effects.changing_points(shell, [each.source for each in self.all], self._constant)
+
+    def _constant(self, name: str) -> Any:
+        """The value of a variable that the script sets only once."""
+        plain = plain_name(name)
+        count = sum(each.source.inventory.assignments.get(plain, 0) for each in self.all)
+        if count > 1 or plain in _PER_CALL:
+            return side_effects.ANYTHING
+        return self.shell.variable(name.lower().removeprefix("using:"), self.shell.root)
+
+    def entries(self) -> Iterator[Entry]:
+        unresolved = False
+        for evidence, changing in zip(self.all, self.changing, strict=True):
+            for number in numbers(changing & evidence.suspects):
+                found = self._finding(evidence, number)
+                entry = None if found is None else _entry(evidence, number, found)
+                if entry is not None and entry.location not in self.shell.passed_over:
+                    unresolved = unresolved or entry.status is Status.UNRESOLVED
+                    yield entry
+        if any(self.changing) and not unresolved:
+            # A dropped statement may have set the variable by which an edit was placed or skipped.
+            for evidence in self.all:
+                for number in list(numbers(evidence.owed & ~evidence.covered))[:1]:
+                    yield _entry(evidence, number, (Status.UNRESOLVED, _NO_EVIDENCE))
+
+    def _finding(self, evidence: Evidence, number: int) -> Finding | None:
+        """The status of a point that could change something; None if it needs no entry."""
+        found = self._status(evidence, number, frozenset())
+        point = evidence.source.inventory.points[number]
+        if found is not None and point.kind == COMMAND and self._never_ran(side_effects.called_name(point.node)):
+            return None  # the commands in the function are listed instead of its call
+        return found
+
+    def _never_ran(self, function: str) -> bool:
+        bodies = [
+            each.executed >> number & 1
+            for each in self.all
+            for number, point in enumerate(each.source.inventory.points)
+            if function and point.name == function
+        ]
+        return bool(bodies) and not any(bodies)
+
+    def _status(self, evidence: Evidence, number: int, seen: frozenset[str]) -> Finding | None:
+        """The status of any point. `seen`: the functions whose callers are being examined."""
+        if why := reason_for(number, evidence.missed):
+            return Status.UNRESOLVED, why
+        if evidence.executed >> number & 1:
+            return None
+        if why := reason_for(number, evidence.skipped):
+            idle = _idle_block(evidence, number)
+            return (Status.NOT_REACHED, why) if idle is None else self._of_body(evidence, idle, seen)
+        if evidence.covered >> number & 1:
+            return None
+        body = evidence.source.inventory.points[number].owner
+        if body is None:
+            return None  # an earlier part of a ticket, which has closed its own account
+        if evidence.executed >> body & 1:
+            return Status.UNRESOLVED, _NO_EVIDENCE
+        return self._of_body(evidence, body, seen)
+
+    def _of_body(self, evidence: Evidence, body: int, seen: frozenset[str]) -> Finding | None:
+        """Why a function or script block never ran: that depends on the commands that use it."""
+        point = evidence.source.inventory.points[body]
+        assert point.kind == BODY
+        if not evidence.executed & 1:
+            return None  # as above
+        if not point.name and evidence.created >> body & 1:
+            return Status.UNRESOLVED, _NEVER_RUN
+        if not point.name:
+            outer = self._status(evidence, body, seen) if point.owner is not None else None
+            never = outer is None or outer[1] == _NO_EVIDENCE
+            return (Status.UNRESOLVED, _NEVER_RUN) if never else outer
+        if point.name in seen:
+            return Status.NOT_REACHED, f"the function {point.name} is called only by itself"
+        if len(seen) > _MOST_CALLERS:
+            return Status.UNRESOLVED, f"call chains of more than {_MOST_CALLERS} functions are not analyzed"
+        uses = [(each, use) for each in self.all for use in numbers(each.source.inventory.uses.get(point.name, 0))]
+        if not uses:
+            return self._unused(evidence, point.name)
+        found = [self._of_use(each, use, seen | {point.name}) for each, use in uses]
+        worst = [each for each in found if each is not None and each[0] is Status.UNRESOLVED]
+        return worst[0] if worst else None if None in found else found[0]
+
+    def _of_use(self, evidence: Evidence, use: int, seen: frozenset[str]) -> Finding | None:
+        found = self._status(evidence, use, seen)
+        if found is None and evidence.executed >> use & 1:
+            where = evidence.source.location(evidence.source.inventory.points[use].node[1])
+            return Status.UNRESOLVED, f"it is in a function or script block that {where} refers to but did not run"
+        return found
+
+    def _unused(self, evidence: Evidence, name: str) -> Finding | None:
+        if name.startswith("$"):
+            return Status.UNRESOLVED, _NEVER_RUN
+        surroundings = self.shell.surroundings
+        if surroundings.several:
+            return None  # a later part of the ticket may call it, and then accounts for it
+        idle = not any(each.covered & changing for each, changing in zip(self.all, self.changing, strict=True))
+        if idle and evidence is self.all[0] and not surroundings.inputs.call:
+            return Status.UNRESOLVED, _ONLY_FUNCTIONS
+        return Status.NOT_REACHED, f"the function {evidence.source.functions.get(name, name)} is never called"
+
+
+def _idle_block(evidence: Evidence, number: int) -> int | None:
+    """The script block around a point that became a value and was never run; None if there is none."""
+    body = evidence.source.inventory.points[number].owner
+    while body is not None and not (evidence.created & ~evidence.executed) >> body & 1:
+        body = evidence.source.inventory.points[body].owner
+    return body
+
+
+def _entry(evidence: Evidence, number: int, finding: Finding) -> Entry:
+    source = evidence.source
+    node = source.inventory.points[number].node
+    return Entry(finding[0], source.location(node[1]), side_effects.written(source, node), finding[1])

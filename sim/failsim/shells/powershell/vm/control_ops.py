@@ -1,0 +1,384 @@
+"""The steps that say where a script goes on: conditions, loops, calls, errors; and what a pipeline begins with.
+
+Sources:  about_If, about_For, about_Foreach, about_Switch, about_Return, about_Throw, about_Try_Catch_Finally.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from failsim.history.account import MISSING_INPUT
+from failsim.shells.powershell.library.skipped import Survey, leave_out, only_makes
+from failsim.shells.powershell.runtime import members, operators, values
+from failsim.shells.powershell.runtime.command_sites import COMMAND
+from failsim.shells.powershell.runtime.compiler import Code, Doubt, Parameter
+from failsim.shells.powershell.runtime.frames import Invocation, Pipe, Run, Scope, Stage, Then
+from failsim.shells.powershell.runtime.parameters import fitting
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import Array, Thing, Trouble, Unclear, Unknown, plain
+from failsim.shells.powershell.vm import value_ops
+from failsim.shells.powershell.vm.value_ops import decided
+from failsim.shells.protocol import PassOver
+from failsim.shells.reasons import DESCRIBE_INPUT, Reason, needs_edit
+
+
+def _jump(shell: Shell, frame: Run, to: int, why: str = "") -> None:
+    """`why`: the reason for leaving out the steps between; without one they are not accounted for."""
+    if why:
+        shell.skip(frame, to, why)
+    frame.at = to
+
+
+def _unless(shell: Shell, frame: Run, to: int, after: int, doubt: Doubt) -> None:
+    holds = _condition(shell, frame, after, doubt)
+    if holds is False:
+        shell.skip(frame, to, f"the condition on {shell.location()} is false")
+
+
+def _while(shell: Shell, frame: Run, end: int, doubt: Doubt) -> None:
+    """The condition of a loop. One that could change something is marked in its entry when it has a round."""
+    holds, loop = _condition(shell, frame, end, doubt), frame.open[-1]
+    had_round = len(loop[4]) > 3
+    if holds is False:
+        if not had_round:
+            _never_loops(shell, doubt)
+        frame.at = end
+    elif holds and not had_round and doubt.points & shell.evidence_of(doubt.source).suspects:
+        frame.open[-1] = (*loop[:4], (*loop[4], True))
+
+
+def _never_loops(shell: Shell, body: Doubt) -> None:
+    why = Reason(f"the loop on {shell.location()} ran zero times", DESCRIBE_INPUT)
+    shell.evidence_of(body.source).miss(body.points, why)
+
+
+def _condition(shell: Shell, frame: Run, after: int, doubt: Doubt) -> bool | None:
+    """Whether the condition on the stack holds. None: nobody knows, and the script goes on at `after`."""
+    holds = decided(shell, frame.values.pop())
+    if type(holds) is Unknown and only_makes(shell, frame, holds, doubt):
+        holds = holds.among[0]
+    if type(holds) is Unknown:
+        leave_out(shell, frame, holds, doubt, after)
+        return None
+    return bool(holds)
+
+
+def _section(shell: Shell, frame: Run, code: Code) -> None:
+    """Run `begin`, `process` or `end` of a script or block that has no input from a pipe."""
+    shell.call(code, frame.scope, frame.outs[-1])
+
+
+def _unsupported(shell: Shell, _: Run, what: str, body: Doubt) -> None:
+    shell.evidence_of(body.source).miss(body.points, f"code inside '{what}' is not analyzed")
+
+
+def _again(shell: Shell, frame: Run, to: int, until: bool, doubt: Doubt) -> None:
+    """Whether `do` has another round."""
+    holds = decided(shell, frame.values.pop())
+    if type(holds) is Unknown:
+        leave_out(shell, frame, holds, doubt, None)
+    elif holds is not until:
+        frame.at = to
+
+
+def _unless_well(shell: Shell, frame: Run, to: int, doubt: Doubt) -> None:
+    if type(shell.well) is Unknown:
+        leave_out(shell, frame, shell.well, doubt, to)
+    elif not shell.well:
+        shell.miss(frame, to, "the command before '&&' fails")
+        frame.at = to
+
+
+def _if_well(shell: Shell, frame: Run, to: int, doubt: Doubt) -> None:
+    if type(shell.well) is Unknown:
+        leave_out(shell, frame, shell.well, doubt, to)
+    elif shell.well:
+        shell.skip(frame, to, "the command before '||' succeeds")
+
+
+def _unless_given(shell: Shell, frame: Run, name: str, to: int) -> None:
+    if name.lower() in frame.scope.variables:
+        shell.skip(frame, to, f"-{name} has an argument, so its default value is not evaluated")
+
+
+def _ask_for(shell: Shell, frame: Run, name: str) -> None:
+    """PowerShell asks whoever starts a script for what it must be given; a function has been refused before."""
+    if frame.scope.variables.pop(f"*missing {name.lower()}", False):
+        text = f"mandatory parameter -{name} has no value"
+        why = Reason(text, f"add '-- -{name} VALUE' to the end of the failsim command", MISSING_INPUT)
+        shell.frames.append(Then("nothing", [], PassOver(shell.line(), f"param(${name})", why)))
+
+
+def _default(_: Shell, frame: Run, parameter: Parameter) -> None:
+    value = frame.values.pop()
+    stays = value is None and parameter.kind.lower() not in ("string", "int", "bool", "switch")
+    frame.scope.variables[parameter.name.lower()] = None if stays else fitting(parameter, value)
+
+
+def _write(shell: Shell, frame: Run) -> None:
+    shell.well = True
+    shell.write(values.handed_on(frame.values.pop()), frame.outs[-1])
+
+
+def _collect(_: Shell, frame: Run, as_array: bool = False) -> None:
+    frame.outs.append(Array() if as_array else [])
+
+
+def _collected(_: Shell, frame: Run, always: bool) -> None:
+    items = frame.outs.pop()
+    found = values.collected(items)
+    frame.values.append(Array(items) if always and type(found) is not Unknown else found)
+
+
+def _open(_: Shell, frame: Run, what: str, target: int | None, more: Any) -> None:
+    if what == "under":
+        more = more, more in frame.scope.variables, frame.scope.variables.get(more)
+    frame.open.append((what, target, len(frame.values), len(frame.outs), more))
+
+
+def _close(shell: Shell, frame: Run) -> None:
+    what, *_, more = frame.open.pop()
+    if what == "under":
+        shell.restore(frame, *more)
+
+
+def _leave_loop(_: Shell, frame: Run) -> None:
+    while frame.open.pop()[0] != "loop":
+        pass
+
+
+def _well(shell: Shell, _: Run) -> None:
+    shell.well = True
+
+
+def _enumerate(shell: Shell, frame: Run, name: str, entries: bool, body: Doubt) -> None:
+    """A table or a list that is changed while a loop goes over it ends that loop with an error."""
+    grows = isinstance(shell.variable(name), values.Table | values.Growing if entries else values.Growing)
+    if grows and name.lower() in Survey(shell, frame.scope).of(body).sets:
+        why = f"the loop modifies ${name} while enumerating it, which PowerShell does not allow"
+        shell.pass_over(shell.line(), f"${name}", needs_edit(why, "loop over a copy made with @(...)"))
+
+
+def _iterate(shell: Shell, frame: Run, nothing: bool, after: int, doubt: Doubt) -> None:
+    """Begin with what a loop goes over; `nothing`: `$null` is worth a round."""
+    over = frame.values.pop()
+    if type(over) is Unknown:
+        leave_out(shell, frame, over, doubt, after)
+        return
+    items = [] if over is None and not nothing else values.each(over)
+    if not items:
+        _never_loops(shell, doubt)
+    frame.values.append([items, 0, False])
+
+
+def _next(shell: Shell, frame: Run, end: int, name: str) -> None:
+    state = frame.values[-1]
+    if state[1] >= len(state[0]):
+        frame.at = end
+        return
+    item = state[0][state[1]]
+    state[1] += 1
+    state[2] = False
+    if name == "_":
+        frame.scope.variables["_"] = item
+    else:
+        shell.assign(name, item)
+
+
+def _case(shell: Shell, frame: Run, flags: frozenset[str] | None, over: int, doubt: Doubt) -> None:
+    test, state = plain(frame.values.pop()), frame.values[-1]
+    item = state[0][state[1] - 1]
+    if type(test) is Unknown or type(item) is Unknown:
+        state[2] = True
+        leave_out(shell, frame, test if type(test) is Unknown else item, doubt, over)
+        return
+    if flags is None:
+        holds = values.truth(test)
+    elif any(flag.startswith("w") for flag in flags):
+        holds = operators.like(item, test, "casesensitive" in flags)
+    elif any(flag.startswith("r") for flag in flags):
+        holds = value_ops.matches(frame, item, test, "casesensitive" in flags)
+    else:
+        one, other = values.text_of(item), values.text_of(test)
+        holds = one == other if "casesensitive" in flags else one.lower() == other.lower()
+    if holds:
+        state[2] = True
+    else:
+        shell.skip(frame, over, f"the switch case on {shell.location()} does not match")
+
+
+def _no_case(shell: Shell, frame: Run, over: int) -> None:
+    if frame.values[-1][2]:
+        shell.skip(frame, over, "another case of the switch matches")
+
+
+def _function(_: Shell, frame: Run, name: str, code: Code) -> None:
+    space, _colon, plain_name = name.rpartition(":")
+    scope = frame.scope.root if space.lower() in ("script", "global") else frame.scope
+    scope.functions[plain_name.lower()] = code
+
+
+def _command(_: Shell, frame: Run, operator: str, given: tuple[Any, ...], text: str) -> None:
+    """Put the arguments of a command together: (kind, name, value, how it is written)."""
+    count = sum(each[0] in ("value", "named") for each in given)
+    taken = frame.values[len(frame.values) - count :]
+    del frame.values[len(frame.values) - count :]
+    arguments = []
+    for kind, *what in given:
+        match kind:
+            case "value":
+                arguments.append(("value", "", plain(taken.pop(0)), what[0]))
+            case "named":
+                arguments.append(("named", what[0], plain(taken.pop(0)), what[1]))
+            case _:
+                arguments.append((kind, what[0], None, None))
+    source, offset = frame.code.whole.source, frame.code.offsets[frame.at - 1]
+    call = Invocation(frame.values.pop(), operator, arguments, text, frame.code.lines[frame.at - 1])
+    call.location, call.source = source.location(offset), source.identity
+    call.point = source.inventory.point(COMMAND, offset)
+    frame.values.append(call)
+
+
+def _run(shell: Shell, frame: Run, count: int, starts: bool) -> None:
+    calls = frame.values[len(frame.values) - count :]
+    del frame.values[len(frame.values) - count :]
+    first = values.handed_on(frame.values.pop()) if starts else None
+    out = frame.outs[-1]
+    stages: list[Stage] = []
+    for call in reversed(calls):
+        stages.insert(0, Stage(call, out))
+        out = stages[0]
+    shell.frames.append(Pipe(stages, first, frame.code.lines[frame.at - 1]))
+
+
+def _break(shell: Shell, _: Run, label: str | None) -> None:
+    shell.leave(("break", label))
+
+
+def _continue(shell: Shell, _: Run, label: str | None) -> None:
+    shell.leave(("continue", label))
+
+
+def _return(shell: Shell, _: Run) -> None:
+    shell.leave(("return",))
+
+
+def _exit(shell: Shell, frame: Run) -> None:
+    status, shell.well = 0, True
+    try:
+        status = values.convert("int", plain(frame.values.pop()))
+    except Trouble:
+        pass
+    except Unclear as unclear:
+        shell.well = unclear.value
+    shell.leave(("exit", status))
+
+
+def _throw(shell: Shell, frame: Run, again: bool) -> None:
+    value = plain(frame.values.pop())
+    if type(value) is Unknown:
+        value = "(unknown message)"
+    current = frame.scope.holder("_")
+    if again and current is not None and isinstance(current.variables["_"], Thing):
+        value = current.variables["_"]
+    if isinstance(value, Thing) and value.kind.endswith("ErrorRecord"):
+        shell.leave(("error", value, True, shell.line()))
+        return
+    if isinstance(value, Thing) and value.kind.endswith("Exception"):
+        trouble = Trouble(values.text_of(value.get("Message")), values.text_of(value.get("Message")), value.kind)
+    else:
+        text = "ScriptHalted" if value is None else values.text_of(value)
+        trouble = Trouble(text, text)
+    shell.leave(("error", shell.record(trouble), True, shell.line()))
+
+
+_TOLD_APART = ("itemnotfoundexception", "psargumentexception", "unauthorizedaccessexception", "securityexception")
+"""The errors that have their own type here; which others derive from a type, or hold one of it, is not modelled."""
+
+
+def _takes(shell: Shell, statement: str, kinds: tuple[str, ...], record: Thing) -> bool:
+    """Whether a `catch` or a `trap` with these types takes an error."""
+    if not kinds or any(members.is_error(record.get("Exception"), kind) for kind in kinds):
+        return True
+    for kind in kinds:
+        if not kind.lower().endswith(_TOLD_APART):
+            shell.pass_over(
+                shell.line(),
+                f"{statement} [{kind}]",
+                f"failsim cannot determine whether [{kind}] matches this error: {record.text}",
+            )
+    return False
+
+
+def _catch(shell: Shell, frame: Run, kinds: tuple[str, ...], other: int) -> None:
+    record = frame.values[-1][1]
+    if not _takes(shell, "catch", kinds, record):
+        shell.skip(frame, other, "its catch block handles a different error type")
+        return
+    shell.well = False
+    frame.values.pop()
+    shell.remember(record)
+    had = "_" in frame.scope.variables, frame.scope.variables.get("_")
+    frame.open.append(("under", None, len(frame.values), len(frame.outs), ("_", *had)))
+    frame.scope.variables["_"] = record
+
+
+def _traps(shell: Shell, _: Run, traps: Doubt) -> None:
+    shell.evidence_of(traps.source).skip(traps.points, "no error triggers its trap")
+
+
+def _to_traps(shell: Shell, _: Run, traps: Doubt) -> None:
+    shell.evidence_of(traps.source).reopen(traps.points)
+
+
+def _trap(shell: Shell, frame: Run, handlers: tuple[tuple[tuple[str, ...], Code], ...], traps: Doubt) -> None:
+    """An error comes to the traps of a list of statements. One for its type goes before one for any error."""
+    signal = frame.values.pop()
+    ordered = sorted(handlers, key=lambda each: not each[0])
+    handler = next((code for kinds, code in ordered if _takes(shell, "trap", kinds, signal[1])), None)
+    others = traps.points & ~(0 if handler is None else handler.whole.points)
+    shell.evidence_of(traps.source).skip(others, "its trap handles a different error type")
+    if handler is None:
+        frame.values.append(signal)
+        shell.frames.insert(shell.frames.index(frame) + 1, Then("not trapped", [frame]))
+        return
+    shell.well = False
+    shell.remember(signal[1])
+    scope = Scope(frame.scope)
+    scope.variables["_"] = signal[1]
+    shell.call(handler, scope, frame.outs[-1])
+
+
+def _trapped(shell: Shell, frame: Run) -> None:
+    """The end of a trap: the error is shown, unless errors stop the script."""
+    record = frame.scope.variables["_"]
+    if shell.preference() in ("stop", "1"):
+        shell.pass_over(
+            shell.line(), "trap", "continuing after a trap is not supported when $ErrorActionPreference is 'Stop'"
+        )
+    shell.tell(record)
+
+
+def _throw_again(shell: Shell, frame: Run) -> None:
+    shell.leave(frame.values.pop())
+
+
+def _go_on_leaving(shell: Shell, frame: Run) -> None:
+    signal = frame.values.pop()
+    if signal is not None:
+        shell.leave(signal)
+
+
+STEPS: dict[str, Callable[..., None]] = {
+    **value_ops.STEPS,
+    "jump": _jump, "again": _again, "unless": _unless, "unless well": _unless_well, "if well": _if_well,
+    "unless given": _unless_given, "default": _default, "ask for": _ask_for, "write": _write, "collect": _collect,
+    "collected": _collected, "open": _open, "close": _close, "leave loop": _leave_loop, "iterate": _iterate,
+    "next": _next, "case": _case, "no case": _no_case, "function": _function, "command": _command, "run": _run,
+    "break": _break, "continue": _continue, "return": _return, "exit": _exit, "throw": _throw, "catch": _catch,
+    "while": _while, "section": _section, "unsupported": _unsupported, "traps": _traps, "trap": _trap,
+    "to traps": _to_traps, "trapped": _trapped,
+    "throw again": _throw_again, "go on leaving": _go_on_leaving, "well": _well, "enumerate": _enumerate,
+}  # fmt: skip
+"""What each step of a code does."""

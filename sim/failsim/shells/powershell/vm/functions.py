@@ -1,0 +1,213 @@
+"""A function, a block or a script as a command: its arguments, what it refuses, and the objects that come to it.
+
+Sources:  about_Functions, about_Functions_Advanced_Parameters, about_Scopes; recorded answers of the shell.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from failsim.shells.powershell.library.validation import validate
+from failsim.shells.powershell.runtime import parameter_sets
+from failsim.shells.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, defaults
+from failsim.shells.powershell.runtime.compiler import Code, Parameter
+from failsim.shells.powershell.runtime.enumerations import KNOWN
+from failsim.shells.powershell.runtime.frames import Invocation, Scope, Stage
+from failsim.shells.powershell.runtime.parameters import Extra, Typed, bind_parameters, fitting, refused
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import (
+    CMDLET,
+    INPUT,
+    NOTHING,
+    Array,
+    Dashed,
+    Switch,
+    Table,
+    Thing,
+    Trouble,
+    text_of,
+    truth,
+)
+
+
+def begin(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
+    """Give it its arguments, and run its `begin`. Raises Trouble."""
+    stage.does, stage.where, stage.waiting = "function", code, (code,)
+    outer = shell.run_frame().scope
+    same = stage.call.operator == "."
+    scope = stage.scope = outer if same else Scope(outer)
+    if shell.strict > 1 and _is_called_like_a_method(stage.call):
+        raise refused("Set-StrictMode does not allow calling a function like a method, as in Name(a, b)")
+    bound: list[Parameter] = []
+    if not same or code.parameters:
+        bound, missing = bind(shell, stage, code, scope, piped=piped)
+        if missing:
+            names = " ".join(parameter.name for parameter in missing)
+            text = f"Cannot process command because of one or more missing mandatory parameters: {names}."
+            raise Trouble("MissingMandatoryParameter", text, BINDING)
+    if (
+        piped
+        and code.bound
+        and not any(each.piped or each.piped_by_name for each in code.parameters if each not in bound)
+    ):
+        raise refused("the function has no unbound parameter that accepts pipeline input")
+    if piped:
+        stage.kept.append([])
+    if "begin" in code.named:
+        shell.call(code.named["begin"], scope, stage.out)
+    if code.defaults is not code:
+        shell.call(code.defaults, scope, stage.out)
+    for parameter in bound:
+        validate(shell, parameter, scope.variables[parameter.name.lower()], stage.call.line)
+
+
+def _is_called_like_a_method(call: Invocation) -> bool:
+    one_list = len(call.arguments) == 1 and isinstance(call.arguments[0][2], list)
+    return one_list and call.text.startswith(f"{call.name}(") and "," in call.text
+
+
+def bind(
+    shell: Shell, stage: Stage, code: Code, scope: Scope, *, piped: bool
+) -> tuple[list[Parameter], list[Parameter]]:
+    """Set the parameters in a scope. Returns those that got a value, and the mandatory ones that have none.
+
+    Raises Trouble.
+    """
+    loose, named = _given_to(shell, stage, code)
+    bound = bind_parameters(scope, code, loose, named)
+    scope.variables |= {_PREFERENCES[name]: _by_name(value) for name, value in _common(named) if name in _PREFERENCES}
+    if truth(named.get("Verbose")):
+        scope.variables["verbosepreference"] = "Continue"
+    own = {each.name.lower(): (each.name, scope.variables[each.name.lower()]) for each in bound}
+    in_order = [
+        own.get(name, (name, named.get(name))) for name in {**named, **own} if name in own or not name.islower()
+    ]
+    scope.variables["psboundparameters"] = Table(in_order, generic=True)
+    given = [each.name.lower() for each in bound]
+    filled = [each.name.lower() for each in code.parameters if piped and (each.piped or each.piped_by_name)]
+    selected = parameter_sets.selected_set(code, given, filled)
+    if selected is None:
+        raise refused("the arguments do not match exactly one parameter set")
+    if code.bound:
+        scope.variables["pscmdlet"] = Thing(CMDLET, (("ParameterSetName", selected),), CMDLET)
+    return bound, parameter_sets.missing(code, selected, (*given, *filled))
+
+
+_PREFERENCES = {
+    "ErrorAction": "erroractionpreference",
+    "WhatIf": "whatifpreference",
+    "WarningAction": "warningpreference",
+}
+"""The variables that common parameters set within a function."""
+
+
+def _by_name(action: Any) -> Any:
+    """The name of an action preference that is given by its number or abbreviated."""
+    if type(action) not in (str, int):
+        return action
+    names, given = KNOWN["System.Management.Automation.ActionPreference"], text_of(action).lower()
+    return next(
+        (name for name, number in names.items() if name.lower().startswith(given) or given == str(number)), action
+    )
+
+
+def _common(named: dict[str, Any]) -> list[tuple[str, Any]]:
+    """The common parameters among those that were given: they have capitals."""
+    return [(name, value) for name, value in named.items() if name != name.lower()]
+
+
+def _given_to(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[str, Any]]:
+    """What stands behind a function's name: by position, and by the names of its parameters. Raises Trouble."""
+    loose: list[Any] = []
+    named: dict[str, Any] = {}
+    rest = list(arguments(shell, stage.call))
+    while rest:
+        kind, name, value, written = rest.pop(0)
+        if kind in ("value", "rest"):
+            loose.append(name if kind == "rest" else value if written is None else Typed(value, written))
+            continue
+        parameter = _parameter_of(code, name)
+        if parameter is None:
+            common = (COMMON | COMMON_SWITCHES).get(name.lower())
+            if common in ("WhatIf", "Confirm") and not re.search(r"supportsshouldprocess(?!=\$false)", code.attributes):
+                common = None
+            if code.bound and common is not None:
+                if kind == "parameter":
+                    value = rest.pop(0)[2] if name.lower() in COMMON and rest else True
+                named[common] = value
+                continue
+            if code.bound:
+                text = f"A parameter cannot be found that matches parameter name '{name}'."
+                raise Trouble("NamedParameterNotFound", text, BINDING)
+            extra = [Dashed(f"-{name}")] if kind == "parameter" else [Dashed(f"-{name}:"), value]
+            extra += [rest.pop(0)[2]] if kind == "parameter" and rest and rest[0][0] == "value" else []
+            loose += map(Extra, extra)
+            continue
+        switch = parameter.kind.lower() in ("switch", "switchparameter")
+        if kind == "parameter" and switch:
+            value = Switch(True)
+        elif kind == "parameter":
+            if not rest or rest[0][0] != "value":
+                raise Trouble("MissingArgument", f"Missing an argument for parameter '{parameter.name}'.", BINDING)
+            _, _, value, written = rest.pop(0)
+        if parameter.name.lower() in named:
+            raise refused(f"parameter -{parameter.name} is specified more than once")
+        named[parameter.name.lower()] = value if written is None else Typed(value, written)
+    if code.bound and not loose and isinstance(stage.call.name, str):
+        named = dict(defaults(shell, stage.call.name)) | named
+    return loose, named
+
+
+def _parameter_of(code: Any, name: str) -> Any:
+    low = name.lower()
+    exact = [each for each in code.parameters if low in (each.name.lower(), *each.aliases)]
+    begun = exact or [each for each in code.parameters if each.name.lower().startswith(low)]
+    if len(begun) > 1:
+        raise refused(f"parameter -{name} is ambiguous; it matches -{begun[0].name} and -{begun[1].name}")
+    return begun[0] if begun else None
+
+
+def take(shell: Shell, stage: Stage, item: Any) -> None:
+    """An object comes to it; NOTHING: it runs by itself. Raises Trouble."""
+    code, scope = stage.where, stage.scope
+    assert code is not None
+    assert scope is not None
+    bound = []
+    if item is not NOTHING:
+        scope.variables |= {**stage.given, "_": item}  # what the object before has set has its default again
+        for parameter in code.parameters:
+            names = (parameter.name, *parameter.aliases) if parameter.piped_by_name and isinstance(item, Thing) else ()
+            name = next((name for name in names if item.has(name)), None)
+            if name is not None or parameter.piped:
+                stage.given.setdefault(parameter.name.lower(), scope.variables.get(parameter.name.lower()))
+                scope.variables[parameter.name.lower()] = fitting(parameter, item if name is None else item.get(name))
+                bound.append(parameter)
+        if isinstance(table := scope.variables.get("psboundparameters"), Table):
+            for parameter in bound:
+                table.put(parameter.name, scope.variables[parameter.name.lower()])
+    if "process" in code.named:
+        scope.variables["input"] = Array(() if item is NOTHING else [item], INPUT)
+        shell.call(code.named["process"], scope, stage.out)
+    elif item is NOTHING:
+        if not code.named:
+            shell.call(code, scope, stage.out)
+    elif stage.kept:
+        stage.kept[0].append(item)
+    for parameter in bound:
+        validate(shell, parameter, scope.variables[parameter.name.lower()], stage.call.line)
+
+
+def finish(shell: Shell, stage: Stage) -> None:
+    """No more objects come."""
+    code, scope = stage.where, stage.scope
+    assert code is not None
+    assert scope is not None
+    if stage.kept and "process" not in code.named:
+        scope.variables["input"] = Array(stage.kept[0], INPUT)
+    if "end" in code.named:
+        shell.call(code.named["end"], scope, stage.out)
+    elif stage.kept and not code.named:
+        if any(parameter.piped for parameter in code.parameters) or not stage.kept[0]:
+            scope.variables.setdefault("_", None)
+        shell.call(code, scope, stage.out)

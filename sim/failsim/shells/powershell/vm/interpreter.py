@@ -1,0 +1,251 @@
+"""The machine that runs a script: one step after the other, until the world is asked for something."""
+
+from __future__ import annotations
+
+import re
+
+from msgspec.structs import replace
+
+from failsim.commands.side_effects import only_reads
+from failsim.history.account import Entry, Location, Status
+from failsim.shells.powershell.library import jobs, side_effects, skipped
+from failsim.shells.powershell.runtime.compiler import Compiler
+from failsim.shells.powershell.runtime.coverage import Cause, Origin
+from failsim.shells.powershell.runtime.frames import Feed, Pipe, Run, Stage, Then
+from failsim.shells.powershell.runtime.operators import TooMuch
+from failsim.shells.powershell.runtime.state import Left, Over, Shell
+from failsim.shells.powershell.runtime.values import NOTHING, Trouble, Unclear, Unknown
+from failsim.shells.powershell.vm import account, pipeline
+from failsim.shells.powershell.vm.control_ops import STEPS
+from failsim.shells.powershell.vm.value_ops import COMPUTES, compute
+from failsim.shells.protocol import Answer, Ask, End, Enter, Note, PassOver
+from failsim.shells.reasons import needs_edit, prefixed, stopped
+
+MOST_STEPS = 400_000
+"""So many steps may a script take without asking for anything."""
+
+MOST_ASKS = 5_000
+"""So often may it ask."""
+
+UNKNOWN = {
+    "MethodNotFound": "the operation is not supported: {}",
+    "InvokeMethodOnNull": "a method is called on $null, or on an object that failsim does not simulate",
+    "NullPath": "the path is $null",
+    "NoKeysPath": "PowerShell treats the path as a file path, not as a registry key",
+    "TypeNotFound": "the type is not supported: {}",
+    **dict.fromkeys(
+        ("NamedParameterNotFound", "PositionalParameterNotFound", "AmbiguousParameter"),
+        "a parameter is invalid or not supported: {}",
+    ),
+    "MissingMandatoryParameter": "a mandatory parameter has no value: {}",
+    **dict.fromkeys(
+        ("ParameterArgumentValidationError", "ParameterArgumentTransformationError"), "an argument is invalid: {}"
+    ),
+    **dict.fromkeys(("CommandNotFoundException", "VariableNotWritable", "Refused", "NotFollowed"), "{}"),
+    **dict.fromkeys(("VariableIsUndefined", "PropertyNotFoundStrict"), "Set-StrictMode raises an error: {}"),
+    "KeyNotWritable": "the registry key was opened as read-only",
+}
+"""Errors that no script means to meet, or meets only here: what it would have done there is not known.
+
+`{}` is replaced by the error's text.
+"""
+
+_FIXES = {
+    "NullPath": "check that its variable is set; in a remote script block, use $using:NAME or -ArgumentList",
+    "NoKeysPath": "start the path with HKLM:\\ (including the colon)",
+    "CommandNotFoundException": "define the function before the call, in the same session",
+    "VariableNotWritable": "use another variable name",
+    "KeyNotWritable": "open it with OpenSubKey(NAME, $true)",
+}
+
+_EDITS = re.compile(
+    r"\b(?:(?:Set|New|Remove|Rename|Clear)-ItemProperty|sp|reg(?:\.exe)?\s+(?:add|delete|import))\s|\bSetValue\(",
+    re.IGNORECASE,
+)
+"""Commands whose errors are events of the history, as stored runs have them. The account decides the result."""
+
+
+def _reason(trouble: Trouble) -> str:
+    """Why a command that raised this error is inconclusive."""
+    why = trouble.why or UNKNOWN.get(trouble.name, "{}").format(trouble.text)
+    return needs_edit(why, _FIXES[trouble.name]) if trouble.name in _FIXES else why
+
+
+class Running(Shell):
+    """A script that runs."""
+
+    __slots__ = ()
+
+    def suspects(self, source: Compiler) -> int:
+        return side_effects.changing_points(self, [source], lambda _: side_effects.ANYTHING)[0]
+
+    def go_on(self, answer: Answer | None) -> Ask:
+        """Run until the script asks for something."""
+        self.answer, self.wanted = answer, None
+        self.asks += 1
+        if self.asks > MOST_ASKS and not self.over.accounted:
+            self._give_up(f"the script did not finish within {MOST_ASKS:,} steps (commands and waits)")
+        steps = 0
+        while self.wanted is None:
+            if not self.frames:
+                return self._close()
+            steps += 1
+            if steps > MOST_STEPS:
+                steps = 0
+                self._give_up(f"the script appears to loop forever at line {self.line()}")
+                continue
+            try:
+                try:
+                    self._step()
+                except Trouble as trouble:
+                    self._meet(trouble)
+                except Unclear as unclear:
+                    self._meet_unclear(unclear.value)
+            except Left:
+                pass
+            except (TooMuch, MemoryError, OverflowError, RecursionError):
+                self._give_up(f"line {self.line()} exceeds failsim's limit on data size or nesting")
+            except Over as over:
+                self._end(*over.args)
+        return self._located(self.wanted) if isinstance(self.wanted, Enter | PassOver) else self.wanted
+
+    def _located(self, asked: Enter | PassOver) -> Ask:
+        """A command that is entered or passed over, with its location. Either accounts for the cmdlet that acts."""
+        self.prove()
+        location = asked.location or self.location()
+        if isinstance(asked, Enter):
+            self.guess = self.guess if only_reads(asked.command) else ""
+            asked = replace(asked, location=location)
+            return jobs.marked(self, asked) if self.jobs else asked
+        if location.main_line != asked.line:
+            location = Location(asked.line)
+        self.passed_over |= {location}
+        return replace(asked, location=location)
+
+    def _close(self) -> Ask:
+        """Hand over the account, entry by entry, and then end."""
+        if not self.over.accounted:
+            self.notes += tuple(map(Note, account.entries(self)))
+            self.over = replace(self.over, accounted=True)
+        if not self.notes:
+            return self.over
+        note, self.notes = self.notes[0], self.notes[1:]
+        return note
+
+    def _give_up(self, why: str) -> None:
+        """The script exceeds a limit of the interpreter, so what it does in the end is not known."""
+        remedy = "make sure that every loop in the script ends"
+        self.notes = (Note(Entry(Status.UNRESOLVED, self.location(), "the script", why, remedy)),)
+        self._end(1, why)
+
+    def _end(
+        self, status: int, why: str = "", line: int = 0, script: Run | None = None, origin: Origin | None = None
+    ) -> None:
+        """The script is over, perhaps in the middle (`line`): what it would have changed after that is said first."""
+        line = next((self._line_of(frame) for frame in self.frames if type(frame) is Run), line)
+        left = skipped.next_change(self, line) if status or why else None
+        if left is None and status and script is not None:
+            left = skipped.behind(self, script)  # on the same line
+        self.abandon_all(why)
+        self.asks = 0  # what is left to be said is asked as well
+        self.over = End(status, why)
+        if left is None:
+            return
+        told = PassOver(*left, stopped(why or f"line {line} ends the script"))
+        if origin is not None and line < left[0] <= origin.reached:
+            # The error has passed through a `finally` block, so `line` is that of `try`, and `left` may have run.
+            if any(entry.status is Status.UNRESOLVED for entry in account.entries(self)):
+                return
+            told = PassOver(origin.location.main_line, origin.text, origin.why, origin.location)
+        self.frames.append(Then("nothing", [], told))
+
+    def _step(self) -> None:
+        frame = self.frames[-1]
+        if type(frame) is Run:
+            if frame.at >= len(frame.code.steps):
+                self.frames.pop()
+                while frame.open:
+                    what, *_, more = frame.open.pop()
+                    if what == "under":
+                        self.restore(frame, *more)
+                return
+            step = frame.code.steps[frame.at]
+            if begins := frame.code.begins[frame.at]:
+                self.evidence[frame.code.whole.source.identity].execute(begins)
+            frame.at += 1
+            if step[0] in COMPUTES:
+                compute(self, frame, step)
+            else:
+                STEPS[step[0]](self, frame, *step[1:])
+        elif type(frame) is Feed:
+            self._feed(frame)
+        elif type(frame) is Pipe:
+            self._pipe(frame)
+        elif frame.ask is not None:
+            self.wanted, frame.ask = frame.ask, None
+        else:
+            self.frames.pop()
+            pipeline.go_on(self, frame)
+
+    def _meet(self, trouble: Trouble) -> None:
+        """An error jumps out; what may only be unknown here, and known to PowerShell, is said before."""
+        edit = next(filter(_EDITS.search, self._given_up()), None)
+        if trouble.name not in UNKNOWN and edit is None:
+            self.leave(("error", self.record(trouble), False))
+            return
+        text = self._typed() or edit or f"line {self.line()}"
+        told = PassOver(self.line(), text, _reason(trouble))
+        self.frames.append(Then("fail", [trouble.name, trouble.text, trouble.kind], told))
+
+    def _given_up(self) -> list[str]:
+        """The commands of the statement that an error ends now."""
+        frame = self.frames[-1] if self.frames else None
+        if type(frame) is not Run:
+            return [self._typed()]
+        end = next((each[1] for each in reversed(frame.open) if each[0] == "statement"), frame.at)
+        return [self._typed(), *(step[-1] for step in frame.code.steps[frame.at : end] if step[0] == "command")]
+
+    def _meet_unclear(self, unknown: Unknown) -> None:
+        """A command is to begin, or the script to jump, by something that is not known."""
+        why = prefixed("its effect", unknown.why)
+        top = len(self.frames) - 1
+        self.pass_over(self.line(), self._typed() or self._assignment() or f"line {self.line()}", why)
+        if type(self.frames[top]) is Pipe:  # also if the line has been reported before
+            self.abandon(self.frames.pop(top), Cause(why, known=False))
+
+    def _assignment(self) -> str:
+        """The assignment to a property or an element that runs now; empty if it is none."""
+        frame = self.frames[-1] if self.frames else None
+        if type(frame) is not Run or frame.code.steps[frame.at - 1][0] not in ("set member", "set index"):
+            return ""
+        return side_effects.written(frame.code.whole.source, ("assign", frame.code.offsets[frame.at - 1]))
+
+    def _feed(self, feed: Feed) -> None:
+        stage = feed.to
+        while not stage.full and type(stage.out) is Stage:  # `Select-Object -First` stops what comes before it
+            stage = stage.out
+        if feed.at >= len(feed.items) or stage.full:
+            self.frames.pop()
+            return
+        item = feed.items[feed.at]
+        feed.at += 1
+        pipeline.take(self, feed.to, item)
+
+    def _pipe(self, pipe: Pipe) -> None:
+        """Begin every command, hand the input on, and end them from the first to the last."""
+        count = len(pipe.stages)
+        phase = pipe.phase
+        pipe.phase += 1
+        if phase < 0:
+            pipeline.begin(self, pipe.stages[phase + count], pipe.first is not None or phase + count > 0)
+        elif phase == 0:
+            first = pipe.stages[0]
+            if pipe.first is None:
+                pipeline.take(self, first, NOTHING)
+            else:
+                self.frames.append(Feed(pipe.first, first))
+        elif phase <= count:
+            pipeline.finish(self, pipe.stages[phase - 1])
+        else:
+            self.frames.pop()
+            self.well = pipe.well

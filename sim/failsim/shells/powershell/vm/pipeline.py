@@ -1,0 +1,191 @@
+"""What a pipeline does with its commands: find out what each is, give it its arguments, and the objects that come.
+
+Sources:  about_Pipelines, about_CommonParameters.
+"""
+
+from __future__ import annotations
+
+from itertools import pairwise
+from typing import Any
+
+from failsim.commands.cmdlet_specs import ALIASES
+from failsim.shells import tracing
+from failsim.shells.powershell.library import files, native, pipeline_coverage, scripts, side_effects, skipped
+from failsim.shells.powershell.library.table import BEGIN, CMDLETS, FINISH, LOOKING, OWN_BINDING, QUIET, TAKE, THEN
+from failsim.shells.powershell.runtime.binding import COMMON, arguments, bind
+from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.parameters import refused
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import NOTHING, Block, Growing, Trouble, Unclear, Unknown, shown, text_of
+from failsim.shells.powershell.vm import functions, startup
+
+
+def begin(shell: Shell, stage: Stage, piped: bool) -> None:
+    """Find out what a command is, and give it its arguments. Raises Trouble."""
+    name = stage.call.name
+    stage.kept = []
+    pipeline_coverage.begin(shell, stage)
+    _set_variables(shell, stage)
+    if isinstance(name, Block):
+        functions.begin(shell, stage, name.code, piped)
+        return
+    typed = text_of(name)
+    own = shell.run_frame().scope.function(typed.lower())
+    if own is not None:
+        functions.begin(shell, stage, own, piped)
+        return
+    known = ALIASES.get(typed.lower(), typed).lower().rpartition("\\")[2]
+    wanted = CMDLETS.get(known)
+    if typed.lower() in shell.run_frame().code.whole.source.functions:
+        text = f"The term '{typed}' is not recognized: the function's definition has not run yet."
+        raise Trouble("CommandNotFoundException", text, "System.Management.Automation.CommandNotFoundException")
+    if wanted is None:
+        beside = scripts.script(shell, typed, stage.call.line, ".ps1")
+        if beside is not None:
+            functions.begin(shell, stage, beside.code, piped)
+            return
+        stage.does = "program"
+        native.begin(shell, stage, typed, piped)
+        return
+    stage.does = wanted.name
+    if wanted.name not in OWN_BINDING:
+        stage.given = bind(shell, stage.call, wanted)
+    action = stage.given.get("ErrorAction")
+    stage.action = "" if action is None else text_of(action).lower()
+    if stage.action:
+        stage.action = _action(stage.action)
+    if wanted.name in BEGIN:
+        BEGIN[wanted.name](shell, stage)
+
+
+_ACTIONS = ("silentlycontinue", "stop", "continue", "inquire", "ignore")
+
+
+def _action(given: str) -> str:
+    """An `-ErrorAction` by its number or its beginning. Raises Trouble."""
+    meant = [name for number, name in enumerate(_ACTIONS) if name.startswith(given) or given == str(number)]
+    if len(meant) != 1:
+        raise refused(f"invalid -ErrorAction '{given}'; use a value such as Stop, Continue or SilentlyContinue")
+    return meant[0]
+
+
+def _set_variables(shell: Shell, stage: Stage) -> None:
+    """`-ErrorVariable e` collects the errors of a command that is modelled; what its like hold is not known."""
+    for (kind, name, value, _), behind in pairwise([*arguments(shell, stage.call), ("", "", None, None)]):
+        common = COMMON.get(name.lower(), "")
+        variable = value if kind == "named" else behind[2]
+        if common.endswith("Variable") and isinstance(variable, str):
+            held: Any = Unknown(f"depends on the -{common} parameter, which is not supported")
+            known = CMDLETS.get(ALIASES.get(called := text_of(stage.call.name).lower(), called).lower())
+            modelled = (
+                shell.run_frame().scope.function(called)
+                if known is None
+                else known.name not in (*LOOKING, "Receive-Job")
+            )
+            if common == "ErrorVariable" and modelled:
+                before = shell.variable(variable[1:]) if variable.startswith("+") else None
+                held = stage.errors = Growing(before if isinstance(before, list) else ())
+            shell.assign(variable.lstrip("+"), held)
+
+
+def take(shell: Shell, stage: Stage, item: Any) -> None:
+    """An object comes to a command; NOTHING: it is the first one, and runs by itself."""
+    stage.took = True
+    if stage.does != "function":
+        name = text_of(stage.call.name) if stage.does == "program" else stage.does
+        tracing.ran(name, shell.node, lambda: _traced(shell, stage, item))
+    is_cmdlet = stage.does not in ("function", "program")
+    if (is_cmdlet and side_effects.must_prove(stage.does)) or (stage.does == "program" and item is NOTHING):
+        pipeline_coverage.expect_proof(shell, stage)
+    unknown = None if stage.does in _TAKES_ANYTHING else skipped.held(stage, item)
+    if stage.does == "function" and type(item) is Unknown:
+        unknown = item
+    if unknown is None:
+        count = len(shell.frames)
+        try:
+            _take(shell, stage, item)
+            return
+        except Unclear as unclear:
+            del shell.frames[count:]
+            unknown = unclear.value
+    skipped.depends(shell, stage, unknown, item)
+
+
+def _traced(shell: Shell, stage: Stage, item: Any) -> list[str]:
+    """The arguments and the pipeline input of a command, for the trace."""
+    given = [*((name, value) for _, name, value, _ in arguments(shell, stage.call)), ("", item)]
+    return [f"{name}={shown(value)}" for name, value in given]
+
+
+def go_on(shell: Shell, then: Then) -> None:
+    """The frames above are over, or the world has answered."""
+    count = len(shell.frames)
+    try:
+        _THEN[then.name](shell, *then.given)
+    except Unclear as unclear:
+        stage = next((each for each in then.given if isinstance(each, Stage)), None)
+        if stage is None:
+            raise
+        del shell.frames[count:]
+        skipped.depends(shell, stage, unclear.value, NOTHING)
+
+
+_THEN = {
+    **THEN,
+    **skipped.THEN,
+    **startup.THEN,
+    **pipeline_coverage.THEN,
+    "not trapped": lambda shell, frame: shell.leave(frame.values.pop()),
+}
+
+_TAKES_ANYTHING = frozenset(
+    [
+        *(
+            "function",
+            "program",
+            "Invoke-Expression",
+            "Write-Output",
+            "Write-Host",
+            "Write-Error",
+            "Set-Variable",
+            "New-Variable",
+        ),
+        *("New-Object", "Add-Member", "Out-Null", *QUIET, *LOOKING, *files.FINISH, "ConvertTo-Json"),
+    ]
+)
+"""What runs whatever it is given."""
+
+
+_ONLY_TELL = (
+    "Start-Service",
+    "Stop-Service",
+    "Restart-Service",
+    "Set-Service",
+    "Restart-Computer",
+    "Stop-Computer",
+    "Stop-Cluster",
+)
+"""With `-WhatIf` these do not even look."""
+
+
+def _take(shell: Shell, stage: Stage, item: Any) -> None:
+    if stage.does == "function":
+        functions.take(shell, stage, item)
+    elif stage.does == "program":
+        native.take(shell, stage, item)
+    elif not (stage.given.get("WhatIf") and stage.does in _ONLY_TELL):
+        TAKE[stage.does](shell, stage, item)
+
+
+def finish(shell: Shell, stage: Stage) -> None:
+    """No more objects come."""
+    pipeline_coverage.finish(shell, stage)
+    if stage.full:
+        return
+    if stage.does == "function":
+        functions.finish(shell, stage)
+    elif stage.does == "program" and stage.given["Reads"]:
+        pipeline_coverage.expect_proof(shell, stage)
+        native.finish(shell, stage)
+    elif stage.does in FINISH and "*" not in stage.given:
+        FINISH[stage.does](shell, stage)

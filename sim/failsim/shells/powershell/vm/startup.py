@@ -1,0 +1,114 @@
+"""Starts a script with what the user supplies: its arguments, its environment, and a call of one of its functions."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from failsim.history.account import Location
+from failsim.shells.environment import SyntaxProblem
+from failsim.shells.powershell.library.validation import validate
+from failsim.shells.powershell.runtime.binding import Argument
+from failsim.shells.powershell.runtime.command_sites import COMMAND
+from failsim.shells.powershell.runtime.compiler import Code, Compiler
+from failsim.shells.powershell.runtime.frames import Invocation, Stage, Then
+from failsim.shells.powershell.runtime.parameters import refused
+from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import Array, Trouble, sized
+from failsim.shells.powershell.vm import functions
+from failsim.shells.protocol import PassOver
+from failsim.shells.reasons import Reason
+from failsim.syntax.powershell.parser import read
+
+CALL = "--call"
+"""The file name in the locations of that text."""
+
+_NAME = re.compile(r"-([A-Za-z_]\w*)(?::(.*))?", re.DOTALL)
+_LOADERS = frozenset(["import-module", "ipmo", "invoke-expression", "iex"])
+_CONSTANTS = {"$true": True, "$false": False, "$null": None}
+
+
+def launch(shell: Shell) -> None:
+    """Prepare a script that has not begun. Raises SyntaxProblem for arguments or a call that it cannot take."""
+    inputs, code = shell.surroundings.inputs, shell.code
+    shell.processes[None].environment.update(inputs.environment)
+    if inputs.call:
+        try:
+            tree = read(inputs.call)
+        except SyntaxProblem as problem:
+            raise SyntaxProblem(f"{CALL} is not valid PowerShell: {problem.problem}", 0) from None
+        last = code.whole.source.line(len(code.whole.source.text.rstrip()))
+        call = Compiler(inputs.call, last, file=CALL).script(tree)
+        source = code.whole.source
+        if not source.functions.keys() & call.whole.source.inventory.uses and not _may_load_functions(source):
+            raise SyntaxProblem(_no_function(source), 0)
+        shell.evidence_of(call.whole.source).enter(call.body)  # so that it is missed if the script ends before
+        shell.frames.insert(0, Then("call", [call]))
+    if code.parameters or inputs.arguments:
+        _bind(shell, code, inputs.arguments)
+
+
+def _may_load_functions(source: Compiler) -> bool:
+    """Whether a script can get functions that its own text does not define."""
+    dots = any(point.kind == COMMAND and point.node[2] == "." for point in source.inventory.points)
+    return dots or not _LOADERS.isdisjoint(source.inventory.uses)
+
+
+def _no_function(source: Compiler) -> str:
+    return f"{CALL} must name a function in the file; the file defines {', '.join(source.functions.values()) or 'none'}"
+
+
+def _bind(shell: Shell, code: Code, words: Sequence[str]) -> None:
+    stage = Stage(Invocation(None, ".", list(_arguments(code, words)), " ".join(words), 1), None)
+    try:
+        bound, missing = functions.bind(shell, stage, code, shell.root, piped=False)
+    except Trouble as trouble:
+        if words:
+            raise SyntaxProblem(f"the script rejects the arguments after '--': {trouble.text}", 0) from None
+        why = Reason(trouble.text, "pass the parameters of one parameter set after '--'")
+        shell.frames.append(Then("nothing", [], PassOver(1, "param(...)", why, Location(1))))
+        return
+    shell.root.variables |= {f"*missing {parameter.name.lower()}": True for parameter in missing}
+    shell.frames.append(Then("validate arguments", [tuple(each.name for each in bound)]))
+
+
+def _arguments(code: Code, words: Sequence[str]) -> Iterator[Argument]:
+    """Words of a command line, as PowerShell takes them at its prompt: `-Port 8080 -Nodes A,B -Force:$false`."""
+    texts = {each.name.lower() for each in code.parameters if each.kind.lower() == "string"}
+    before = ""
+    for word in words:
+        name = _NAME.fullmatch(word)
+        if name is not None and name[2] is None:
+            yield "parameter", name[1], None, None
+        else:
+            kind, parameter, text = ("value", "", word) if name is None else ("named", name[1], name[2])
+            is_text = bool(parameter or before) and any(
+                each.startswith((parameter or before).lower()) for each in texts
+            )
+            value = text if is_text else Array(map(_value, text.split(","))) if "," in text else _value(text)
+            yield kind, parameter, value, text if type(value) is int else None
+        before = name[1] if name is not None and name[2] is None else ""
+
+
+def _value(word: str) -> Any:
+    if re.fullmatch(r"-?\d{1,18}|0x[\da-f]{1,7}", word, re.IGNORECASE | re.ASCII):
+        return sized(int(word, 16 if "x" in word.lower() else 10))
+    return _CONSTANTS.get(word.lower(), word)
+
+
+def _validate(shell: Shell, names: tuple[str, ...]) -> None:
+    """Apply the script's `[Validate...]` attributes to its arguments. Raises Trouble."""
+    for parameter in shell.code.parameters:
+        if parameter.name in names:
+            validate(shell, parameter, shell.root.variables[parameter.name.lower()], 1)
+
+
+def _call(shell: Shell, code: Code) -> None:
+    """Run the text of `--call`, after the script itself. Raises Trouble if it names none of the script's functions."""
+    shell.call(code, shell.root, shell.result)
+    if not any(shell.root.function(name) for name in code.whole.source.inventory.uses):
+        raise refused(_no_function(shell.code.whole.source))
+
+
+THEN: dict[str, Callable[..., None]] = {"call": _call, "validate arguments": _validate}

@@ -1,0 +1,132 @@
+"""What only a whole script shows: that it changes nothing though it has what would, and that it races with its jobs.
+
+Whoever tries out a change wants to see it happen. Where what the script asks before leads past it, all is well with
+what did not happen, and that would read as if the change were safe. And a job runs here before the script goes on,
+which is only one of the orders that there are until the script has waited for it.
+"""
+
+from __future__ import annotations
+
+import re
+from importlib import import_module
+
+from msgspec.structs import replace
+
+from failsim.commands.requests import RegistryRequest, SetValue
+from failsim.commands.side_effects import only_reads
+from failsim.history.account import Entry, Location, Status
+from failsim.history.events import CHANGED_NOTHING
+from failsim.shells.accounting import UNACCOUNTED, settled
+from failsim.shells.environment import Surroundings
+from failsim.shells.launch import SHELLS, start
+from failsim.shells.protocol import Answer, Ask, End, Enter, Machine, Note, PassOver, Say
+from failsim.shells.reasons import needs_edit
+from failsim.shells.rewriting import Rewritten
+
+_OF_STATES = re.compile(
+    r"(?:\w+-(?:Cluster\w*|Service|Computer)|function|filter|net1?|sc|cluster|shutdown)\b", re.IGNORECASE
+)
+"""What brings something into the state in which it may be already."""
+
+
+class Watched:
+    """A script with what is said of it at its end. `idle`: it has changed nothing, and nothing was passed over.
+
+    `beside`: the changes of jobs that nobody has waited for; `held`: what is asked once a race has been told.
+    """
+
+    __slots__ = ("beside", "disks", "held", "idle", "left", "machine", "surroundings", "text")
+
+    def __init__(self, machine: Machine, left: tuple[int, str] | None, text: str, surroundings: Surroundings) -> None:
+        """`left`: the first line that would change a registry, and what stands there. `text`: the script."""
+        self.text = text
+        self.surroundings = surroundings
+        self.machine = machine
+        self.disks = machine.disks
+        self.left = left
+        self.idle = left is not None
+        self.beside: tuple[Enter, ...] = ()
+        self.held: Ask | None = None
+
+    @property
+    def reached(self) -> int:
+        """The line that runs now."""
+        return self.machine.reached
+
+    def resume(self, answer: Answer | None) -> Ask:
+        """Go on until it asks for something."""
+        return settled(self._next(answer), self.text, self.surroundings)
+
+    def _next(self, answer: Answer | None) -> Ask:
+        held, self.held = self.held, None
+        if held is not None:
+            return held
+        self.machine.disks = self.disks
+        asked = self.machine.resume(answer)
+        self.disks = self.machine.disks
+        fails = isinstance(asked, Say) and bool(asked.status)
+        if fails or isinstance(asked, PassOver) or (isinstance(asked, Enter) and not only_reads(asked.command)):
+            self.idle = False
+        if isinstance(asked, End) and not asked.accounted:
+            self.held = asked
+            return Note(
+                Entry(
+                    Status.UNRESOLVED,
+                    Location(self.reached),
+                    "the script",
+                    UNACCOUNTED,
+                    "report the bug, and include the script",
+                )
+            )
+        if isinstance(asked, End) and self.idle and self.left is not None and not asked.why:
+            line, text = self.left
+            return replace(asked, why=f"{CHANGED_NOTHING}: line {line} did not run: {text}")
+        return self._raced(asked) if isinstance(asked, Enter) and not only_reads(asked.command) else asked
+
+    def _raced(self, asked: Enter) -> Ask:
+        """A change, or before it that a job may not have made its own by then."""
+        beside = tuple(each for each in self.beside if each.job not in asked.awaited)
+        other = next((each for each in beside if each.job != asked.job and _order_matters(each, asked)), None)
+        if other is None:
+            self.beside = (*beside, asked) if asked.job and asked not in beside else beside
+            return asked
+        self.beside, self.held = (), asked
+        why = f"it may run before or after {other.label}, which runs in the background"
+        return PassOver(
+            self.reached,
+            asked.command.text,
+            needs_edit(why, "wait for that command with Wait-Job, -Wait or 'start /wait'"),
+        )
+
+    def follow(self, before: Machine) -> None:
+        """Begin where another one has ended."""
+        self.machine.follow(before.machine if isinstance(before, Watched) else before)
+
+    def copy(self) -> Watched:
+        """The same at the same point."""
+        other = Watched(self.machine.copy(), self.left, self.text, self.surroundings)
+        other.disks, other.idle, other.beside, other.held = self.disks, self.idle, self.beside, self.held
+        return other
+
+    def key(self) -> object:
+        """All that its future depends on."""
+        return self.idle, self.beside, self.held, self.machine.key()
+
+
+def _order_matters(one: Enter, other: Enter) -> bool:
+    """It does, unless they edit different registries or set different values."""
+    first, second = one.command.request, other.command.request
+    if isinstance(first, SetValue) and isinstance(second, SetValue):
+        return first.name.lower() == second.name.lower() and first.value != second.value
+    apart = None not in (one.node, other.node) and one.node != other.node
+    return not (apart and isinstance(first, RegistryRequest) and isinstance(second, RegistryRequest))
+
+
+def watched(shell: str, text: str, surroundings: Surroundings) -> Machine:
+    """A script before its first command, with what it may be led past. Raises SyntaxProblem."""
+    machine = Rewritten(start(shell, text, surroundings), surroundings.names, by_hand=shell == "prose")
+    changes = getattr(import_module(SHELLS[shell]), "changes", None)
+    if changes is None:
+        return Watched(machine, None, text, surroundings)  # prose accounts for its lines one by one
+    found = (each for each in changes(text, surroundings) if _OF_STATES.match(each[1]) is None)
+    return Watched(machine, next(found, None), text, surroundings)

@@ -1,0 +1,488 @@
+"""Texts that are typed one after the other, each into its shell on its node: what a ticket or a wiki page comes to."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from itertools import groupby
+from typing import Any
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from failsim.commands.arguments import Names, find
+from failsim.commands.requests import (
+    AddCheckpoints,
+    Command,
+    GroupVerb,
+    NodeVerb,
+    OnGroup,
+    OnNode,
+    OnResource,
+    RegistryRequest,
+    RemoveCheckpoints,
+    Request,
+    ResourceVerb,
+    SetParameters,
+)
+from failsim.commands.requests import Shell as Tool
+from failsim.commands.side_effects import only_reads
+from failsim.commands.transcript import LEAVES, SESSION, as_in_a_file
+from failsim.history.account import Entry, Location, Status
+from failsim.registry import EMPTY
+from failsim.shells.environment import Surroundings
+from failsim.shells.exposure import exposure, next_look
+from failsim.shells.filesystem import Disks
+from failsim.shells.launch import start
+from failsim.shells.protocol import Answer, Ask, End, Enter, Look, Machine, Note, PassOver, Pause, Say
+from failsim.shells.reasons import CORRECT_NAME, Reason
+from failsim.tickets.ambiguity import doubted
+from failsim.tickets.attachments import attached
+from failsim.tickets.entities import Thing
+from failsim.tickets.items import Claim, Guess, Instruction, Left, Said, changing, is_powershell
+from failsim.tickets.layout import RESTARTS, page_of
+from failsim.tickets.missed_changes import SETTLE_SENTENCE
+from failsim.tickets.node_mentions import OWNER
+from failsim.tickets.reader import read
+from failsim.tickets.terminal_output import session
+
+
+class Part(Struct, frozen=True):
+    """A text for one shell; other lines than its own are empty. `node` None: where everything is typed.
+
+    `suffix`: what the names of its writes end in. `guesses`: the ignored sentences between its commands, each with the
+    lines of the commands before and after it.
+    """
+
+    text: str
+    powershell: bool
+    node: str | None = None
+    suffix: str = ""
+    guesses: tuple[tuple[int, Guess, int], ...] = ()
+
+    def due(self, last: int, line: int | None) -> Iterator[Guess]:
+        """The guesses between a command on line `last` and the next one, on `line`; None: there is no other."""
+        for before, guess, after in self.guesses:
+            if last <= before and (last < after if line is None else after <= line and not last < before == line):
+                yield guess
+
+
+class Given(Struct, frozen=True):
+    """Only if this is so, the next `pieces` are typed."""
+
+    claim: Claim
+    pieces: int
+
+
+class Ticket(Struct, frozen=True):
+    """`first`: the first line that is not empty, on `line`. `words`: the text and its commands in lower case.
+
+    `guessed`: the classifier ignores a sentence. Without a registry change, that sentence may be the change.
+    """
+
+    line: int = 1
+    first: str = ""
+    words: str = ""
+    guessed: bool = False
+
+
+NO_TICKET = Ticket()
+
+Step = Instruction | Left | Guess
+Piece = Part | PassOver | Claim | Given | Note | Guess
+
+_EDITS = RegistryRequest | SetParameters | AddCheckpoints | RemoveCheckpoints
+_UNSURE = "failsim did not understand this sentence, and a registry change at this point would be lost"
+_NO_CHANGE = "failsim found no registry change that it understands in this ticket"
+_WRITE_COMMAND = "write the change as a command, or as 'set VALUE to 5 in KEY'"
+
+WAITS, AT_MOST = 10_000_000, 60
+"""Whoever counts on a state looks every ten seconds, for ten minutes."""
+
+
+class Sequence:
+    """Types one part after the other. `group`: the role that OWNER hosts; `looked`: how often, for a claim.
+
+    `ended`: the shells that stand open, by their nodes and what they are: the next part is typed there.
+    `queue`: what is asked before anything else; `answers`: what the cluster has said for the guesses in it.
+    `last`: the line of the running part's last command. `understood`: see `_settles`.
+    """
+
+    __slots__ = (
+        *("accounted", "answers", "asked", "at", "disks", "ended", "group", "inner", "last", "looked", "node"),
+        *("parts", "queue", "status", "surroundings", "ticket", "understood"),
+    )
+
+    def __init__(
+        self, parts: tuple[Piece, ...], surroundings: Surroundings, group: str | None, ticket: Ticket = NO_TICKET
+    ) -> None:
+        self.parts = parts
+        self.surroundings = surroundings
+        self.group = group
+        self.ticket = ticket
+        self.at = 0
+        self.inner: Machine | None = None
+        self.asked = False
+        self.looked = 0
+        self.node: str | None = None
+        self.status = 0
+        self.disks = Disks(surroundings.names.nodes)
+        self.ended: dict[tuple[str, bool], Machine] = {}
+        self.queue: tuple[Guess | Ask, ...] = ()
+        self.answers: tuple[Answer, ...] = ()
+        self.last = 0
+        self.accounted = True
+        self.understood = False
+
+    @property
+    def reached(self) -> int:
+        """The line that is typed now, or that counts on a state."""
+        if self.inner is not None:
+            return self.inner.reached
+        later = (part for part in self.parts[self.at :] or self.parts[::-1] if not isinstance(part, Guess | Note))
+        part = next(later, None)
+        return part.line if isinstance(part, PassOver | Claim) else 1
+
+    def copy(self) -> Sequence:
+        """The same at the same point."""
+        other = Sequence(self.parts, self.surroundings, self.group, self.ticket)
+        other.at, other.asked, other.looked = self.at, self.asked, self.looked
+        other.node, other.status, other.disks, other.ended = self.node, self.status, self.disks, self.ended
+        other.queue, other.answers, other.last = self.queue, self.answers, self.last
+        other.accounted, other.understood = self.accounted, self.understood
+        other.inner = None if self.inner is None else self.inner.copy()
+        return other
+
+    def follow(self, before: Machine) -> None:
+        """Begin where another text has ended: its windows stand open."""
+        self.ended = before.ended if isinstance(before, Sequence) else {}
+
+    def key(self) -> object:
+        """All that its future depends on. `queue` and `answers` are empty whenever simulated time passes."""
+        return (
+            self.at,
+            self.asked,
+            self.looked,
+            self.node,
+            self.status,
+            self.last,
+            self.accounted,
+            self.understood,
+            None if self.inner is None else self.inner.key(),
+            tuple((where, machine.key()) for where, machine in sorted(self.ended.items())),
+        )
+
+    def resume(self, answer: Answer | None) -> Ask:
+        """Go on until one of the shells asks for something."""
+        while True:
+            if not self.queue:
+                self.queue, self.answers, answer = self._next(answer), (), None
+            ask = self._dequeued(answer)
+            answer = None
+            if ask is not None:
+                self.understood = self.understood or self._settles(ask)
+                return ask
+
+    def _dequeued(self, answer: Answer | None) -> Ask | None:
+        """The next ask of the queue. For a guess: a look at the cluster, then a note, or None if it may be ignored."""
+        head = self.queue[0]
+        if not isinstance(head, Guess):
+            self.queue = self.queue[1:]
+            return head
+        nodes = self.surroundings.names.nodes
+        if answer is not None and next_look(self.answers, nodes) is not None:
+            self.answers += (answer,)
+        look = next_look(self.answers, nodes)
+        if look is not None:
+            return look
+        self.queue = self.queue[1:]
+        why = exposure(head, self.answers, self.ticket.words)
+        return _unresolved(head.line, head.text, f"{_UNSURE} because {why}", SETTLE_SENTENCE) if why else None
+
+    def _settles(self, ask: Ask) -> bool:
+        """Whether an ask shows that the ticket's change was found, or already makes the result inconclusive."""
+        if isinstance(ask, Enter):
+            edits = isinstance(ask.command.request, _EDITS)
+            return not only_reads(ask.command) and (edits or not self.ticket.guessed)
+        return isinstance(ask, PassOver) or (isinstance(ask, Note) and ask.entry.status is not Status.ASSUMED)
+
+    def _next(self, answer: Answer | None) -> tuple[Guess | Ask, ...]:
+        """The next asks, and the guesses that are due before them."""
+        while self.at < len(self.parts):
+            part = self.parts[self.at]
+            if isinstance(part, PassOver | Note | Guess):
+                self.at += 1
+                return (part,)
+            if isinstance(part, Given):
+                self.asked = not self.asked
+                if self.asked:
+                    return (Look(_status(part.claim.thing)),)
+                instead, first = _instead(part.claim, answer), self.at + 1
+                self.at = first + (part.pieces if instead else 0)
+                found: tuple[Guess | Ask, ...] = tuple(_not_reached(self.parts[first : self.at], instead))
+            elif isinstance(part, Claim):
+                ask = self._held(part, answer)
+                found = () if ask is None else (ask,)
+            else:
+                found = self._typed(part, answer)
+            if found:
+                return found
+            answer = None
+        if not self.understood:
+            return (_unresolved(self.ticket.line, self.ticket.first, _NO_CHANGE, _WRITE_COMMAND),)
+        return (End(self.status, accounted=self.accounted),)
+
+    def _typed(self, part: Part, answer: Answer | None) -> tuple[Guess | Ask, ...]:
+        """What the shell of a part asks for next, after the guesses that are due."""
+        if self.inner is None:
+            node = self._place(part, answer)
+            hosted = self._hosted(part)
+            if node is None and hosted is not None:
+                return (Look(_status(hosted)),)
+            node = node or self.surroundings.node
+            self.inner, answer = started(part, self._around(node)), None
+            if (node, part.powershell) in self.ended:
+                self.inner.follow(self.ended[node, part.powershell])
+            self.node, self.last = node, 0
+        self.inner.disks = self.disks
+        ask = self.inner.resume(answer)
+        self.disks = self.inner.disks
+        if isinstance(ask, Enter):
+            last, self.last = self.last, self.inner.reached
+            return (*part.due(last, self.last), self._named(ask, part))
+        if not isinstance(ask, End):
+            return (self._named(ask, part),)
+        self.ended = {**self.ended, (str(self.node), part.powershell): self.inner}
+        self.inner, self.asked, self.status = None, False, ask.status
+        self.accounted = self.accounted and ask.accounted
+        self.at += 1
+        last, self.last = self.last, 0
+        return (*part.due(last, None), *([Say("", ask.why, "")] if ask.why else []))
+
+    def _around(self, node: str) -> Surroundings:
+        """What a part finds. `--call` runs once, after the last part for PowerShell."""
+        inputs = self.surroundings.inputs
+        if inputs.call and any(isinstance(each, Part) and each.powershell for each in self.parts[self.at + 1 :]):
+            inputs = replace(inputs, call="")
+        return replace(self.surroundings, node=node, several=True, inputs=inputs)
+
+    def _held(self, claim: Claim, answer: Answer | None) -> Ask | None:
+        """Look whether it is so, and again for a while; None: it is."""
+        self.asked = not self.asked
+        if self.asked:
+            return Look(_status(claim.thing))
+        self.looked += 1
+        found = _instead(claim, answer)
+        if found and self.looked < AT_MOST:
+            return Pause(WAITS)
+        self.at, self.looked = self.at + 1, 0
+        return (
+            PassOver(claim.line, claim.text, f"this does not match the simulated cluster: {found}") if found else None
+        )
+
+    def _place(self, part: Part, answer: Answer | None) -> str | None:
+        """The node of a part; None: the cluster has to be asked who hosts the role."""
+        names = self.surroundings.names
+        if part.node in names.nodes:
+            return part.node
+        if self._hosted(part) is None:
+            return self.surroundings.node
+        if not self.asked:
+            self.asked = True
+            return None
+        owner = _owner(answer) or self.surroundings.node
+        if str(part.node).startswith(OWNER):
+            return owner
+        others = [node for node in names.nodes if node != owner] or [owner]
+        number = re.match(r"<other (\d+)>", str(part.node))
+        return others[(int(number[1]) - 1 if number else 0) % len(others)]
+
+    def _hosted(self, part: Part) -> Thing | None:
+        """The role or resource by which the node of a part is named; None: it is not."""
+        found = re.match(r"<(?:owner|other[ \d]*)>(?: of (.+))?", part.node or "")
+        if found is None or (not found[1] and self.group is None):
+            return None
+        name = found[1] or self.group or ""
+        return Thing("Group" if name in self.surroundings.names.groups else "Resource", name)
+
+    def _named(self, ask: Any, part: Part) -> Ask:
+        """What a shell asks for, on its node and under the name of its line."""
+        if isinstance(ask, Enter):
+            return replace(ask, label=f"{ask.label}{part.suffix}", node=ask.node or self.node)
+        if isinstance(ask, Look):
+            return replace(ask, node=ask.node or self.node)
+        found: Ask = ask
+        return found
+
+
+def _unresolved(line: int, text: str, why: str, remedy: str) -> Note:
+    return Note(Entry(Status.UNRESOLVED, Location(line), text, why, remedy))
+
+
+def _not_reached(skipped: Iterable[Piece], instead: str) -> Iterator[Note]:
+    """Notes for the changing commands that a false condition skips."""
+    for part in skipped:
+        for number, line in enumerate(part.text.split("\n") if isinstance(part, Part) else (), 1):
+            if changing(line):
+                why = f"its condition is false: {instead}"
+                yield Note(Entry(Status.NOT_REACHED, Location(number), line.strip(), why))
+
+
+def _instead(claim: Claim, answer: Answer | None) -> str:
+    """How it is instead of what a text says; empty: it is so."""
+    thing = answer.things[0] if answer is not None and answer.things else None
+    return (
+        "the cluster has no object with that name"
+        if thing is None
+        else claim.unlike(str(thing.get("State")), _owner(answer) or "")
+    )
+
+
+def _status(thing: Thing) -> Command:
+    """The command that asks for the state of a role, a resource or a node."""
+    request: Request = OnNode(NodeVerb.STATUS, thing.name)
+    if thing.kind != "Node":
+        group = thing.kind == "Group"
+        request = OnGroup(GroupVerb.STATUS, thing.name) if group else OnResource(ResourceVerb.STATUS, thing.name)
+    return Command("", Tool.POWERSHELL, request)
+
+
+def _owner(answer: Answer | None) -> str | None:
+    owner = answer.things[0].get("OwnerNode") if answer is not None and answer.things else None
+    name = None if owner is None else owner.get("Name")
+    return name if isinstance(name, str) else None
+
+
+def started(part: Part, surroundings: Surroundings) -> Machine:
+    """The shell of a part, before its first command. Raises SyntaxProblem."""
+    return (
+        start("powershell", part.text, surroundings)
+        if part.powershell
+        else start("cmd", as_in_a_file(part.text), surroundings)
+    )
+
+
+def script(text: str, surroundings: Surroundings) -> Sequence:
+    """A text with prose before its first command. Raises SyntaxProblem."""
+    return prose(text, surroundings) or Sequence((), surroundings, None)
+
+
+def prose(text: str, surroundings: Surroundings) -> Sequence | None:
+    """What a text with prose has typed; None: it has no prose. Raises SyntaxProblem."""
+    whole = text
+    text, files, lines = attached(whole)
+    surroundings = replace(surroundings, files={**surroundings.files, **files})
+    found = read(text, surroundings.names, surroundings.registry or EMPTY, lines)
+    if found is None:
+        return None
+    ordered: list[Step] = list(found.steps)
+    for place, guess in reversed(found.guesses):
+        ordered.insert(place, guess)
+    ordered = list(_in_sessions(ordered, text, surroundings.names))
+    steps, page = [each for each in ordered if not isinstance(each, Guess)], page_of(text)
+    doubts = doubted(found._replace(steps=steps), page, surroundings.names, surroundings.node)[len(steps) :]
+    parts = (*_parts([*ordered, *doubts]), *(_unresolved(*each) for each in found.overlooked))
+    for part in parts:
+        if isinstance(part, Part):
+            started(part, surroundings)
+    at = next(filter(page.at, range(len(page))), 0)
+    words = "\n".join((whole, *(each.text for each in steps))).lower()
+    return Sequence(
+        parts, surroundings, _role(text, surroundings.names), Ticket(at + 1, page.at(at), words, found.guessed)
+    )
+
+
+def _role(text: str, names: Names) -> str | None:
+    """The group that a text is about: the first that it names, or else the first there is."""
+    named = [(text.lower().find(name.lower()), name) for name in names.groups if name.lower() in text.lower()]
+    return min(named)[1] if named else next(iter(names.groups), None)
+
+
+_LEFT = re.compile(r"^[\s>*|`\d.)-]*(?:exit|Exit-PSSession)[\s|`.]*$", re.IGNORECASE | re.MULTILINE)
+"""A line that leaves a session, whatever stands around it."""
+
+
+def _in_sessions(found: Iterable[Step], text: str, names: Names) -> Iterator[Step]:
+    """The instructions; between `Enter-PSSession NODE2` and `exit` they are typed there, unless they say where."""
+    exits = [text.count("\n", 0, left.end()) + 1 for left in _LEFT.finditer(text)]
+    there: tuple[str, ...] = ()
+    until, outside = 0, there
+    for each in found:
+        typed = each.text.strip() if isinstance(each, Instruction) else ""
+        opens = SESSION.fullmatch(session(typed))
+        if opens is not None and isinstance(each, Instruction):
+            outside = each.nodes
+            node = find(opens["nodes"].partition(".")[0], names.nodes)
+            there = (node or opens["nodes"],)
+            if node is None:
+                why = Reason("failsim cannot determine which node this session connects to", CORRECT_NAME)
+                yield Left(each.line, typed, why)
+            until = next((line for line in exits if line > each.line), text.count("\n") + 2)
+        elif isinstance(each, Guess):
+            yield replace(each, places=(there, *each.places)) if there and each.line < until else each
+        elif not there or typed.lower() not in LEAVES:
+            inside = there and each.line < until and isinstance(each, Instruction) and each.nodes in ((), outside)
+            yield replace(each, nodes=there) if inside else each
+
+
+_GOES_ON = (" `", "^", "|", "{", "(", ",")
+"""How a line ends that the next one belongs to."""
+
+
+def _parts(steps: Iterable[Step]) -> Iterator[Piece]:
+    """The instructions that go into one shell together: on the same node, one line below the other."""
+    found: list[Instruction | Left] = []
+    guesses: dict[int, list[Guess]] = {}  # by the place of the step that follows them
+    for step in steps:
+        if isinstance(step, Guess):
+            guesses.setdefault(len(found), []).append(step)
+        else:
+            found.append(step)
+    typed = [each for each in found if isinstance(each, Instruction)]
+    variables = any(re.search(r"\$\w+\s*=", each.text) for each in typed)
+    numbers = {}  # a step that is typed again begins anew
+    round_, last = 0, 0
+    for place, each in enumerate(found):
+        round_ += each.line < last
+        last = each.line
+        numbers[place] = round_
+        round_ += RESTARTS.match(each.text) is not None  # whoever has a machine restarted goes on afterwards
+
+    shells: list[bool] = []
+    for place, each in enumerate(found):
+        above = found[place - 1] if place else None
+        goes_on = isinstance(above, Instruction) and above.text.rstrip().endswith(_GOES_ON)
+        shell = isinstance(each, Instruction) and is_powershell(each, variables=variables)
+        shells.append(shells[-1] if goes_on else shell)
+
+    def together(pair: tuple[int, Instruction | Left]) -> Any:
+        place, each = pair
+        if isinstance(each, Left):
+            return place, each, each.given, (), False
+        return -numbers[place], None, each.given, each.nodes, shells[place]
+
+    for (_, left, given, nodes, powershell), group in groupby(enumerate(found), together):
+        places = [place for place, _ in group]
+        yield from guesses.get(places[0], ())
+        pieces = len(nodes) or 1
+        yield from (Given(claim, pieces + len(given) - place) for place, claim in enumerate(given, 1))
+        if isinstance(left, Claim):
+            yield left
+            continue
+        if left is not None:
+            yield PassOver(left.line, left.text, left.why, remedy=SETTLE_SENTENCE if isinstance(left, Said) else "")
+            continue
+        lines: dict[int, str] = {}
+        for each in (found[place] for place in places):
+            assert isinstance(each, Instruction)
+            before = lines.get(each.line)
+            lines[each.line] = each.text if before is None else f"{before}{'; ' if powershell else ' & '}{each.text}"
+        text = "\n".join(lines.get(number, "") for number in range(1, max(lines) + 1))
+        between = tuple(
+            (found[place - 1].line, guess, found[place].line)
+            for place in places[1:]
+            for guess in guesses.get(place, ())
+        )
+        for node in nodes or (None,):
+            yield Part(text, powershell, node, f" on {node}" if len(nodes) > 1 else "", between)
+    yield from guesses.get(len(found), ())

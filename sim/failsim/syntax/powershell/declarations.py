@@ -1,0 +1,150 @@
+"""Parses PowerShell's declarations: attributes, parameters, classes, enumerations and DSC resources.
+
+Sources:  about_Functions_Advanced_Parameters, about_Classes, about_Enum, about_Using; "DSC Configurations".
+Errors:   `SyntaxProblem`, with the offset.
+"""
+
+from __future__ import annotations
+
+import re
+
+from failsim.commands.harmless_methods import OBJECTS
+from failsim.shells.powershell.runtime.enumerations import KNOWN
+from failsim.syntax.powershell.expressions import Expressions, has_calls
+from failsim.syntax.powershell.lexer import BREAKS, SEPARATORS, VARIABLE, Node, unsupported
+
+_ATTRIBUTE = re.compile(r"\[\s*[\w.]+\s*\(")
+_NAMED_ARGUMENT = re.compile(r"[A-Za-z_]\w*(\s*=)?")
+_GAP = f"(?>{BREAKS.pattern})?"
+_RESOURCE = re.compile(
+    rf"""(\w+)(?:[ \t]+(?:"[^"\n]*"|'[^'\n]*'|[^\s{{}}]+))?{_GAP}\{{(?={_GAP}\w+[ \t]*=)""", re.DOTALL
+)
+"""`Registry Port { Key = ...`: a resource type, an optional name, and a block that starts like a hashtable."""
+
+_TYPES = (
+    *KNOWN,
+    *(f"System.{name}" for name in OBJECTS),
+    *("Microsoft.Win32.Registry", "Microsoft.Win32.RegistryKey", "System.IO.Path", "System.IO.File"),
+    *("System.IO.Directory", "System.Security.Principal.WindowsIdentity", "System.Security.Principal.WindowsPrincipal"),
+)
+
+
+def short_names(namespace: str) -> dict[str, str]:
+    """The modelled types that `using namespace` makes available, by their short names in lowercase."""
+    split = (name.rpartition(".") for name in _TYPES)
+    return {name.lower(): f"{space}.{name}" for space, _, name in split if space.lower() == namespace.lower()}
+
+
+class Declarations(Expressions):
+    """The arguments of attributes that contain commands are collected in `not_run`."""
+
+    def attribute(self) -> bool:
+        """An attribute such as `[CmdletBinding()]`; False if it is a type."""
+        found = _ATTRIBUTE.match(self.text, self.at)
+        if found is None:
+            return False
+        self.at = found.end()
+        self.breaks()
+        while not self.takes(")"):
+            named = _NAMED_ARGUMENT.match(self.text, self.at)
+            if named is not None:
+                self.at = named.end()
+                self.breaks()
+            if named is None or named[1]:
+                value = self.expression(one=True)
+                if has_calls(value):
+                    self.not_run.append(unsupported(found.start(), "attribute", [value]))
+                self.breaks()
+            self.another(of="arguments")
+        self.breaks()
+        self.needs("]", "an attribute")
+        return True
+
+    def attributes(self) -> list[str]:
+        """The text of each attribute that comes next."""
+        found, start = [], self.at
+        while self.attribute():
+            found.append(self.text[start : self.at])
+            self.skip(SEPARATORS)
+            start = self.at
+        return found
+
+    def parameters(self) -> list[Node]:
+        """`([string]$Name = 'x', $b)`: name, type, default, and the text of its attributes."""
+        self.needs("(", "a parameter list")
+        found: list[Node] = []
+        while True:
+            self.breaks()
+            if self.takes(")"):
+                return found
+            begin, kind, said = self.at, "", self.attributes()
+            while self.sees("["):
+                kind = self.type_name()
+                self.breaks()
+                said += self.attributes()
+            name = VARIABLE.match(self.text, self.at)
+            if name is None:
+                raise self.problem("expected a parameter name that starts with '$', such as $Name")
+            self.at = name.end()
+            self.breaks()
+            default = None
+            if self.takes("="):
+                self.breaks()
+                default = self.expression(one=True)
+                self.breaks()
+            found.append(("param", begin, name["braced"] or name["plain"], kind, default, said))
+            self.another(of="parameters")
+
+    def definition(self, begin: int, word: str) -> Node:
+        """A class or an enumeration, after its keyword. Enumerations are known before the first line runs."""
+        head = re.compile(r"[^{}]*\{").match(self.text, self.at)
+        if head is None:
+            raise self.problem(f"missing '{{' after the {word} name", begin)
+        self.at = head.end()
+        self.deeper()
+        inside: list[Node] = []
+        while True:
+            self.skip(SEPARATORS)
+            if self.takes("}"):
+                self.depth -= 1
+                return unsupported(begin, word, inside) if has_calls(inside) else ("nothing", begin)
+            inside += self._member()
+
+    def _member(self) -> list[Node]:
+        """The code in one property, method, constructor or enumeration member."""
+        while self.attributes() or self.sees("[") or self.word() in ("hidden", "static"):
+            if self.sees("["):
+                self.type_name()
+            elif self.word() in ("hidden", "static"):
+                self.at += len(self.word())
+            self.breaks()
+        name = VARIABLE.match(self.text, self.at) or re.compile(r"\w+").match(self.text, self.at)
+        if name is None:
+            raise self.problem("expected a property, a method or '}' in this type definition")
+        self.at = name.end()
+        self.breaks()
+        if self.takes("="):
+            self.breaks()
+            return [self.expression()]
+        if not self.sees("("):
+            return []
+        inside = [parameter[4] for parameter in self.parameters() if parameter[4] is not None]
+        self.breaks()
+        if self.takes(":"):
+            self.breaks()
+            self.at += len(self.word())
+            self.breaks()
+            self.needs("(", "a base constructor call")
+            inside += self._arguments()
+            self.breaks()
+        return [*inside, self.primary()]
+
+    def resource(self) -> Node | None:
+        """A DSC resource, as a command with a hashtable of its properties; None if none starts here."""
+        found = _RESOURCE.match(self.text, self.at)
+        if found is None:
+            return None
+        begin, self.at = self.at, found.end()
+        given = [("value", begin, self.table(begin))]
+        end = begin + len(found[0].splitlines()[0].rstrip("{ \t"))
+        return "pipeline", begin, [("command", begin, "", ("const", begin, found[1]), given, end)]

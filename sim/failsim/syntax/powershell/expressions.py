@@ -1,0 +1,395 @@
+"""PowerShell's expressions: operators, members, calls, indexes, lists and tables.
+
+Sources:  about_Operators, about_Operator_Precedence, about_Arrays, about_Hash_Tables; MS-PSLS 7.
+Errors:   `SyntaxProblem`, with the offset.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from failsim.syntax.powershell.lexer import (
+    BITWISE,
+    COMPARISONS,
+    DASH,
+    DOUBLE,
+    END_OF_NUMBER,
+    END_OF_WORD,
+    LOGIC,
+    NO_VARIABLE,
+    NUMBER,
+    OPERATOR,
+    SEPARATORS,
+    SINGLE,
+    UNARY,
+    VARIABLE,
+    Node,
+    Scanner,
+    parts_of,
+)
+
+CHANGEABLE = ("var", "member", "index", "call")
+CHANGES = re.compile(r"[ \t]*(\+\+|--)")
+MEMBER = re.compile(r"\w+")
+TYPE_ARGUMENTS = re.compile(r"\[[A-Za-z][\w.,\[\] ]*\](?=\()")
+_AFTER_TYPE = "\r\n;|&)]},=>*/%?"
+"""No value starts with one of these, so a type in front of it is not a cast."""
+
+
+class Expressions(Scanner):
+    """Reads values; what stands in braces and brackets is a matter of `reading`."""
+
+    def expression(self, *, one: bool = False) -> Node:
+        """A whole expression; `one`: a comma ends it."""
+        begin = self.at
+        value = self.binary(0, one=one)
+        back = self.at
+        self.blank()
+        if self.sees("??") and not self.sees("??="):
+            self.is_newer("'??'")
+            self.at += 2
+            self.breaks()
+            return "coalesce", begin, value, self._nested(one)
+        if self.sees("?") and not self.sees("??"):
+            self.is_newer("'? :'")
+            self.at += 1
+            self.breaks()
+            yes = self._nested(one)
+            self.breaks()
+            self.needs(":", "'CONDITION ? YES : NO'")
+            self.breaks()
+            return "ternary", begin, value, yes, self._nested(one)
+        self.at = back
+        return value
+
+    def _nested(self, one: bool) -> Node:
+        self.deeper()
+        found = self.expression(one=one)
+        self.depth -= 1
+        return found
+
+    def binary(self, level: int, *, one: bool = False) -> Node:
+        """Operators of this level and those that bind tighter; `one`: a comma ends it.
+
+        Operators of one level make one flat node, however many there are (see `chained`).
+        """
+        begin = self.at
+        left = self.unary() if one else self.literal_list()
+        for current in reversed(range(level, len(_LEVELS))):
+            rest: list[Any] = []
+            while True:
+                back = self.at
+                self.blank()
+                operator = self._operator(current)
+                if operator is None:
+                    self.at = back
+                    break
+                self.breaks()
+                rest += operator, self.binary(current + 1, one=one)
+            left = chained("logic" if current == 0 else "binary", begin, left, rest)
+        return left
+
+    def _operator(self, level: int) -> str | None:
+        names = _LEVELS[level]
+        if isinstance(names, str):
+            if self.sees("..") and names == ".":
+                self.at += 2
+                return ".."
+            char = self.text[self.at : self.at + 1]
+            plain = "-" if char and char in DASH else char
+            if not char or plain not in names or names == "." or self.text[self.at + 1 : self.at + 2] in ("=", ">"):
+                return None
+            if plain == "-" and OPERATOR.match(self.text, self.at):
+                return None
+            self.at += 1
+            return plain
+        found = OPERATOR.match(self.text, self.at)
+        if found is None or found["name"].lower() not in names:
+            return None
+        self.at = found.end()
+        return found["name"].lower()
+
+    def literal_list(self) -> Node:
+        """`1, 2, 3`."""
+        return self._listed(self.unary)
+
+    def _listed(self, one: Callable[[], Node]) -> Node:
+        """What `one` reads, or an array of several with commas between them."""
+        begin = self.at
+        found = [one()]
+        while True:
+            back = self.at
+            self.blank()
+            if not self.takes(","):
+                self.at = back
+                return found[0] if len(found) == 1 else ("array", begin, found)
+            self.breaks()
+            found.append(one())
+
+    def unary(self) -> Node:
+        begin = self.at
+        self.deeper()
+        found = self._unary(begin)
+        self.depth -= 1
+        return found
+
+    def _unary(self, begin: int) -> Node:
+        for change in ("++", "--"):
+            if self.takes(change):
+                self.blank()
+                return "change", begin, as_target(self.unary()), 1 if change == "++" else -1, False
+        if self.takes("!"):
+            self.blank()
+            return "unary", begin, "not", self.unary()
+        if self.takes(","):
+            self.breaks()
+            return "array", begin, [self.unary()]
+        operator = OPERATOR.match(self.text, self.at)
+        if operator is not None and operator["name"].lower() in UNARY:
+            self.at = operator.end()
+            self.breaks()
+            return "unary", begin, UNARY[operator["name"].lower()], self.unary()
+        char = self.text[self.at : self.at + 1]
+        if char and char in DASH + "+":
+            self.at += 1
+            self.blank()
+            sign = "+" if char == "+" else "-"
+            value = self.unary()
+            if value[0] == "number" and sign == "-":
+                return "number", begin, ("negative", value[2]), self.text[begin : self.at]
+            return "unary", begin, sign, value
+        if char == "[" and self.attribute():
+            attribute = self.text[begin : self.at]
+            self.breaks()
+            return ("cast", begin, attribute, self.unary()) if "validate" in attribute.lower() else self.unary()
+        if char == "[":
+            name = self.type_name()
+            if self.sees("::") or self.sees("."):
+                return self.postfix(("type", begin, name))
+            back = self.at
+            self.blank()
+            if self.at >= len(self.text) or self.text[self.at] in _AFTER_TYPE or self._operator_follows():
+                self.at = back
+                return "type", begin, name
+            return "cast", begin, name, self.unary()
+        return self.postfix(self.primary())
+
+    def _operator_follows(self) -> bool:
+        found = OPERATOR.match(self.text, self.at)
+        return found is not None and found["name"].lower() not in UNARY
+
+    def postfix(self, value: Node, *, in_command: bool = False) -> Node:
+        """What follows without a blank: members, calls, indexes, `++`."""
+        while self.at < len(self.text):
+            begin = self.at
+            if self.sees("?.") or self.sees("?["):
+                if in_command:
+                    return value
+                self.is_newer("'?.'")
+                self.at += 1
+                if has_calls(value):  # it must be evaluated only once
+                    continue
+                is_null = "binary", begin, "eq", ("var", begin, "null"), value
+                self.deeper()
+                value = self.postfix(value)
+                self.depth -= 1
+                return "ternary", begin, is_null, ("var", begin, "null"), value
+            if self.sees("::") or (self.sees(".") and not self.sees("..")):
+                static = self.sees("::")
+                self.at += 2 if static else 1
+                if not in_command:
+                    self.breaks()
+                elif END_OF_WORD.match(self.text, self.at):
+                    self.at = begin
+                    return value
+                name = self._member_name()
+                if name[0] == "const" and (types := TYPE_ARGUMENTS.match(self.text, self.at)):
+                    self.at, name = types.end(), ("const", name[1], name[2] + types[0])
+                if self.sees("("):
+                    self.at += 1
+                    value = "call", begin, value, name, self._arguments(), static
+                elif self.sees("{"):
+                    value = "call", begin, value, name, [self.primary()], static
+                else:
+                    value = "member", begin, value, name, static
+            elif self.sees("["):
+                self.at += 1
+                self.breaks()
+                index = self.expression()
+                self.breaks()
+                self.needs("]", "an index")
+                value = "index", begin, value, index
+            elif not in_command and value[0] in CHANGEABLE and (change := CHANGES.match(self.text, self.at)):
+                self.at = change.end()
+                return "change", begin, as_target(value), 1 if change[1] == "++" else -1, True
+            else:
+                return value
+        return value
+
+    def _member_name(self) -> Node:
+        word = MEMBER.match(self.text, self.at)
+        if word is not None:
+            self.at = word.end()
+            if re.fullmatch("[0-9]{1,9}", word[0]):  # `$table.1` has a number as its key
+                return "number", self.at, ("whole", word[0], 1, ""), word[0]
+            return "const", self.at, word[0]
+        char = self.text[self.at : self.at + 1]
+        if char and char in SINGLE + DOUBLE:
+            return self.string()
+        if char in ("$", "(", "{", "@"):
+            return self.primary()
+        if char == "[":
+            return self.unary()
+        raise self.problem("expected a property or method name after '.'")
+
+    def _arguments(self) -> list[Node]:
+        found: list[Node] = []
+        while True:
+            self.breaks()
+            if self.takes(")"):
+                return found
+            found.append(self.expression(one=True))
+            self.breaks()
+            self.another(of="arguments")
+
+    def another(self, of: str) -> None:
+        """Take the comma before the next of these; none is needed before the parenthesis, and none may stand there."""
+        if self.takes(","):
+            self.breaks()
+            if self.sees(")"):
+                raise self.problem("expected a value between ',' and ')'")
+        elif not self.sees(")"):
+            raise self.problem(f"expected ',' or ')' in the list of {of}")
+
+    def primary(self) -> Node:
+        begin = self.at
+        char = self.text[self.at : self.at + 1]
+        if char == "$":
+            if self.takes("$("):
+                return "sub", begin, self._until_closed(begin)
+            variable = VARIABLE.match(self.text, self.at)
+            if variable is None:
+                raise self.problem("expected a variable name after '$'")
+            self.at = variable.end()
+            return self._variable(variable, begin)
+        if char == "(":
+            self.at += 1
+            self.breaks()
+            inner = self.statement()
+            self.breaks()
+            if not self.takes(")"):
+                raise self.problem("missing closing ')'", begin)
+            return "paren", begin, inner
+        if self.takes("@("):
+            return "many", begin, self._until_closed(begin)
+        if self.takes("@{"):
+            return self.table(begin)
+        if char == "{":
+            self.at += 1
+            script = self.script(begin)
+            if not self.takes("}"):
+                raise self.problem("missing closing '}'", begin)
+            return "block", begin, script, self.text[begin + 1 : self.at - 1]
+        if char and (char in SINGLE + DOUBLE or char == "@"):
+            return self.string()
+        if NUMBER.match(self.text, self.at):
+            number = self.number()
+            if not END_OF_NUMBER.match(self.text, self.at) and not self.sees(":"):
+                raise self.problem(f"unexpected {self.text[self.at]!r} after a number")
+            return number
+        found = (
+            repr(self.text[self.at : self.at + 20].split()[0])
+            if self.text[self.at :].strip()
+            else "the end of the input"
+        )
+        raise self.problem(f"expected a value, found {found}")
+
+    def _until_closed(self, begin: int) -> list[Node]:
+        self.deeper()
+        found = self.statements()
+        if not self.takes(")"):
+            raise self.problem("missing closing ')'", begin)
+        self.depth -= 1
+        return found
+
+    def _variable(self, found: re.Match[str], begin: int) -> Node:
+        name = found["braced"] or found["plain"]
+        if found["plain"] and name not in "?$^" and NO_VARIABLE.match(self.text, found.end()):
+            right = f"write '${{{name}}}:' for a variable followed by a colon"
+            raise self.problem(f"invalid variable reference '${name}:'; {right}", begin)
+        return "var", begin, re.sub("`(.)", r"\1", name) if found["braced"] else name
+
+    def table(self, begin: int) -> Node:
+        """The entries of a hashtable, after its opening brace."""
+        entries: list[Any] = []
+        self.deeper()
+        while True:
+            self.skip(SEPARATORS)
+            if self.takes("}"):
+                self.depth -= 1
+                return "table", begin, entries
+            word = re.compile(r"[A-Za-z_][\w-]*(?=\s*=)").match(self.text, self.at)
+            if word is not None:
+                key: Node = ("const", self.at, word[0])
+                self.at = word.end()
+            else:
+                key = self.unary()
+            self.blank()
+            self.needs("=", "a hashtable entry")
+            self.breaks()
+            entries.append((key, self.statement()))
+            self.blank()
+            if self.at < len(self.text) and self.text[self.at] not in "\r\n;}#":
+                raise self.problem("hashtable entries must be separated by semicolons or line breaks")
+
+    def is_newer(self, what: str) -> None:
+        if self.newer is None:
+            self.newer = what, self.at
+
+    # What `reading` knows.
+
+    def attribute(self) -> bool:
+        raise NotImplementedError
+
+    def script(self, begin: int) -> Node:
+        raise NotImplementedError
+
+    def statement(self) -> Node:
+        raise NotImplementedError
+
+    def statements(self) -> list[Node]:
+        raise NotImplementedError
+
+
+def chained(kind: str, begin: int, first: Node, rest: list[Any]) -> Node:
+    """The node for `a + b - c` is `(kind, begin, "+", a, b, "-", c)`. `rest`: operators and operands in turn."""
+    return (kind, begin, rest[0], first, *rest[1:]) if rest else first
+
+
+def links(parts: Sequence[Any]) -> Iterator[tuple[str, Node]]:
+    """Each operator in the parts of such a node, with its right operand."""
+    return zip((parts[0], *parts[3::2]), parts[2::2], strict=True)
+
+
+def has_calls(node: Any) -> bool:
+    """Whether a part of the tree contains a command or a method call."""
+    return any(part[:1] in (("command",), ("call",)) for part, _ in parts_of(node))
+
+
+def as_target(value: Node) -> Node:
+    """An assignment target. A parameterized property becomes an index: `$x.Item(1)` is `$x[1]`."""
+    kind, at, *parts = value
+    if kind == "array":
+        return kind, at, [as_target(each) for each in parts[0]]
+    if kind != "call":
+        return value
+    of, name, given, static = parts
+    if static or name[0] != "const" or name[2].lower() != "item":
+        of = "member", at, of, name, static
+    return "index", at, of, given[0] if len(given) == 1 else ("array", at, given or [("const", at, None)])
+
+
+_LEVELS: tuple[str | Sequence[str] | frozenset[str], ...] = (LOGIC, BITWISE, COMPARISONS, "+-", "*/%", ("f",), ".")
+"""Operators from those that bind least; a text has those of one character each."""

@@ -1,0 +1,269 @@
+"""What PowerShell's grammar is made of: blanks, names, numbers and quoted texts, read one after the other.
+
+Sources:  about_Quoting_Rules, about_Special_Characters, about_Numeric_Literals; curly quotes and long dashes are quotes
+          and dashes there.
+Errors:   `SyntaxProblem`, with the offset.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from failsim.shells.environment import SyntaxProblem
+
+Node = tuple[Any, ...]
+"""A kind, the offset at which it begins, and its parts."""
+
+SINGLE, DOUBLE, DASH = "'‘’‚‛", '"“”„', "-–—―"
+_BLANKS = r"`?[^\S\r\n]++|`\r?\n|<#.*?#>"
+BLANK = re.compile(rf"(?:{_BLANKS})+", re.DOTALL)
+BREAKS = re.compile(rf"(?:{_BLANKS}|[\r\n]|#[^\r\n]*)+", re.DOTALL)
+SEPARATORS = re.compile(rf"(?:{_BLANKS}|[\r\n;]|#[^\r\n]*)+", re.DOTALL)
+WORD = re.compile(r"[A-Za-z_][\w]*")
+NUMBER = re.compile(
+    r"(?:0x(?P<hex>[0-9a-f]+)|(?P<real>(?:\d+\.(?!\.)\d*|\.\d+|\d+)(?:e[+-]?\d+)?))(?P<type>ul|us|uy|[lduysn])?(?P<unit>[kmgtp]b)?",
+    re.IGNORECASE,
+)
+VARIABLE = re.compile(r"\$(?:\{(?P<braced>(?:`.|[^}`])+)\}|(?P<plain>\w[\w?]*(?::[\w?](?:[\w?]|:(?!:))*)?|[?$^]))")
+"""A question mark is a letter there: `"$port?"` has the variable `port?`."""
+NO_VARIABLE = re.compile(r":(?!:)")
+"""Behind a variable without braces, this makes it the name of a drive: `"$node: up"` is an error."""
+PARAMETER = re.compile(
+    rf"[{DASH}](?P<name>[A-Za-z_?][^\s:.;|&(){{}},\[{SINGLE}{DOUBLE}]*+)(?![{SINGLE}{DOUBLE}])(?P<colon>:)?"
+)
+OPERATOR = re.compile(rf"[{DASH}](?P<name>[A-Za-z]+)")
+ASSIGNS = re.compile(rf"\?\?=|[{DASH}+*/%]?=")
+END_OF_WORD = re.compile(r"[\s;|&(){},]|\Z")
+GOES_ON = re.compile(rf"{END_OF_WORD.pattern}|[.\[=]|::")
+"""Behind a variable among the arguments: it is one of its own, and not the beginning of a longer word."""
+END_OF_NUMBER = re.compile(rf"[{DASH}\s;|&(){{}},\[\]=+*/%<>.!#]|\Z")
+REDIRECTION = re.compile(r"(?:[1-6*]?>>?(?:&[12])?|<)")
+LABEL = re.compile(r":([A-Za-z_]\w*)")
+REQUIRES = re.compile(r"^[ \t]*#requires\b.*?-version\s+(\d+)", re.IGNORECASE | re.MULTILINE)
+
+LOGIC = ("and", "or", "xor")
+BITWISE = ("band", "bor", "bxor")
+_CASED = ("eq", "ne", "gt", "ge", "lt", "le", "like", "notlike", "match", "notmatch", "replace", "contains")
+COMPARISONS = frozenset(
+    f"{case}{name}" for name in (*_CASED, "notcontains", "in", "notin", "split") for case in ("", "i", "c")
+) | {"is", "isnot", "as", "join", "shl", "shr"}
+UNARY = {"not": "not", "bnot": "bnot", "join": "join", "split": "split", "isplit": "split", "csplit": "csplit"}
+ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "0": "\0", "a": "\a", "b": "\b", "f": "\f", "v": "\v", "e": "\x1b"}
+UNITS = {"kb": 2**10, "mb": 2**20, "gb": 2**30, "tb": 2**40, "pb": 2**50}
+HERE = re.compile(rf"@([{SINGLE}{DOUBLE}])[ \t]*(\r?\n)")
+CLOSES = re.compile(rf"\r?\n[{SINGLE}]@"), re.compile(rf"\r?\n[{DOUBLE}]@")
+"""How texts of several lines end: one as it is written, and one with variables."""
+_VERBATIM = re.compile(f"((?:[^{SINGLE}]+|[{SINGLE}]{{2}})*+)[{SINGLE}]")
+_ORDINARY = re.compile(f"[^{DOUBLE}`$\r\n]+")
+NEVER_CLOSED = "unterminated here-string; the closing quote and '@' must be at the start of a line"
+DEEPEST = 80
+"""The limit for the nesting of blocks, pipelines and operands. A pair of brackets usually counts twice."""
+HIGHEST = 200
+"""The limit for the height of a syntax tree, in nested tuples and lists. Whatever walks a tree may then recurse."""
+TOO_DEEP = "this statement is nested too deeply to analyze; split it into several statements"
+
+
+_ENUM = re.compile(r"(?:^|[];}])[ \t]*enum\s+(\w+)\s*(?::\s*\w+\s*)?\{([^{}]*)(?=\})", re.IGNORECASE | re.MULTILINE)
+
+
+def defined(text: str) -> Iterator[tuple[str, str]]:
+    """The enumerations that a script defines, as `enumerations` takes them; they are known before its first line."""
+    for name, body in _ENUM.findall(text):
+        members = re.sub(r"#.*|[^\S\n]", "", body).replace(";", "\n").split()
+        yield name.lower(), f"{name}{{{','.join(members)}}}"
+
+
+class Scanner:
+    """Reads from `at` on; each method takes what its name says and leaves `at` behind it."""
+
+    def __init__(self, text: str) -> None:
+        self.text = text
+        self.at = 0
+        self.depth = 0
+        self.newer: tuple[str, int] | None = None
+        self.to_file: Node | None = None
+        self.kinds = dict(defined(text))
+        self.not_run: list[Node] = []  # `unsupported` nodes for the enclosing body
+        self.within = ""  # the keyword of the enclosing function, workflow or configuration
+
+    def problem(self, problem: str, offset: int | None = None) -> SyntaxProblem:
+        return SyntaxProblem(problem, self.at if offset is None else offset)
+
+    def skip(self, what: re.Pattern[str]) -> bool:
+        found = what.match(self.text, self.at)
+        if found is None:
+            return False
+        self.at = found.end()
+        return True
+
+    def blank(self) -> bool:
+        return self.skip(BLANK)
+
+    def breaks(self) -> bool:
+        return self.skip(BREAKS)
+
+    def sees(self, text: str) -> bool:
+        return self.text.startswith(text, self.at)
+
+    def takes(self, text: str) -> bool:
+        if not self.sees(text):
+            return False
+        self.at += len(text)
+        return True
+
+    def needs(self, text: str, of: str) -> None:
+        if not self.takes(text):
+            found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the input"
+            where = f"the '{of}' statement" if of.isalpha() else of
+            raise self.problem(f"expected {text!r} in {where}, found {found}")
+
+    def follows(self, text: str, length: int) -> bool:
+        """Whether `text` comes after the next `length` characters and any white space or comments."""
+        gap = BREAKS.match(self.text, self.at + length)
+        return self.text.startswith(text, gap.end() if gap else self.at + length)
+
+    def word(self) -> str:
+        """The name that begins here, in small letters, without taking it."""
+        found = WORD.match(self.text, self.at)
+        return found[0].lower() if found else ""
+
+    def deeper(self) -> None:
+        self.depth += 1
+        if self.depth > DEEPEST:
+            raise self.problem(TOO_DEEP)
+
+    def type_name(self) -> str:
+        """`[string]`, `[System.Collections.Generic.List[string]]`, without the brackets around."""
+        start, depth = self.at, 0
+        while self.at < len(self.text):
+            char = self.text[self.at]
+            depth += (char == "[") - (char == "]")
+            self.at += 1
+            if not depth:
+                name = re.sub(r"\s", "", self.text[start + 1 : self.at - 1])
+                if not re.fullmatch(r"[\w.+`,\[\]]+(?:,\w+=[\w.-]+)*", name):
+                    raise self.problem(f"invalid type name [{name}]", start)
+                return self.kinds.get(name.lower(), name)
+        raise self.problem("missing closing ']'", start)
+
+    def number(self) -> Node:
+        found = NUMBER.match(self.text, self.at)
+        assert found is not None
+        begin, self.at = self.at, found.end()
+        kind, unit = (found["type"] or "").lower(), UNITS.get((found["unit"] or "").lower(), 1)
+        if found["hex"]:
+            return "number", begin, ("hex", int(found["hex"], 16), unit, kind), found[0]
+        real = found["real"]
+        if len(real) > 60:
+            raise self.problem("numbers with more than 60 digits are not supported", begin)
+        whole = real.isdecimal()
+        return "number", begin, ("whole" if whole else "real", real, unit, kind), found[0]
+
+    def string(self) -> Node:
+        begin = self.at
+        here = HERE.match(self.text, self.at)
+        if here is not None:
+            return self._lines(begin, here)
+        char = self.text[self.at]
+        if char == "@":
+            raise self.problem("unexpected '@'; expected '@( )', '@{ }' or a here-string")
+        self.at += 1
+        if char in SINGLE:
+            found = _VERBATIM.match(self.text, self.at)
+            if found is None:
+                raise self.problem("missing closing quote (')", begin)
+            self.at = found.end()
+            return "const", begin, re.sub(f"([{SINGLE}])[{SINGLE}]", r"\1", found[1])
+        return joined(begin, self._expandable(begin))
+
+    def _lines(self, begin: int, here: re.Match[str]) -> Node:
+        """A text of several lines; the breaks behind its first quote and before its last one are no part of it."""
+        start, closes = here.end(), CLOSES[here[1] in DOUBLE]
+        self.at = start
+        empty = closes.match(self.text, start - len(here[2]))
+        if empty is not None:
+            self.at = empty.end()
+            return "const", begin, ""
+        if here[1] in DOUBLE:
+            return joined(begin, self._expandable(begin, closes))
+        end = closes.search(self.text, start)
+        if end is None:
+            raise self.problem(NEVER_CLOSED, begin)
+        self.at = end.end()
+        return "const", begin, self.text[start : end.start()]
+
+    def _expandable(self, begin: int, closes: re.Pattern[str] | None = None) -> list[Any]:
+        """A text with variables, up to its quote, or to what closes one of several lines."""
+        parts: list[Any] = []
+        text: list[str] = []
+        while self.at < len(self.text):
+            char = self.text[self.at]
+            if closes is None and char in DOUBLE:
+                if self.text[self.at + 1 : self.at + 2] and self.text[self.at + 1] in DOUBLE:
+                    text.append(char)
+                    self.at += 2
+                    continue
+                self.at += 1
+                return [*parts, "".join(text)]
+            if closes is not None and char in "\r\n" and self.skip(closes):
+                return [*parts, "".join(text)]
+            if char == "`":
+                text.append(self._escaped())
+            elif char == "$" and (self.sees("$(") or VARIABLE.match(self.text, self.at)):
+                parts += ["".join(text), self.primary()]
+                text = []
+            else:
+                start, self.at = self.at, self.at + 1
+                self.skip(_ORDINARY)
+                text.append(self.text[start : self.at])
+        raise self.problem('missing closing quote (")' if closes is None else NEVER_CLOSED, begin)
+
+    def _escaped(self) -> str:
+        r"""What a backtick and the character behind it stand for."""
+        self.at += 1
+        char = self.text[self.at : self.at + 1]
+        self.at += 1
+        coded = re.compile(r"\{([0-9a-fA-F]{1,6})\}").match(self.text, self.at) if char == "u" else None
+        if coded is not None and int(coded[1], 16) < 0x110000:
+            self.at = coded.end()
+            return chr(int(coded[1], 16))
+        return ESCAPES.get(char, char)
+
+    def primary(self) -> Node:
+        """A value, which `$( )` and variables within a text need: see `expressions`."""
+        raise NotImplementedError
+
+
+def parts_of(tree: Any) -> Iterator[tuple[Sequence[Any], int]]:
+    """All tuples and lists in a syntax tree, each with its depth. This does not recurse."""
+    waiting = [(tree, 0)]
+    while waiting:
+        part, depth = waiting.pop()
+        part = tuple(part.values()) if isinstance(part, dict) else part
+        if isinstance(part, tuple | list):
+            yield part, depth
+            waiting += ((each, depth + 1) for each in part if isinstance(each, tuple | list | dict))
+
+
+def unsupported(begin: int, what: str, statements: list[Node]) -> Node:
+    """Valid code that is never executed. It stays in the tree so that its commands are accounted for."""
+    return "unsupported", begin, what, statements
+
+
+def joined(begin: int, parts: Sequence[Any]) -> Node:
+    """A text of pieces; one without variables is a constant."""
+    kept: list[Any] = []
+    for part in parts:
+        if isinstance(part, tuple) and part[0] == "const":
+            part = part[2]
+        if isinstance(part, str) and kept and isinstance(kept[-1], str):
+            kept[-1] += part
+        elif part != "":
+            kept.append(part)
+    if not kept:
+        return "const", begin, ""
+    if len(kept) == 1 and isinstance(kept[0], str):
+        return "const", begin, kept[0]
+    return "text", begin, kept

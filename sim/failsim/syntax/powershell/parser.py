@@ -1,0 +1,673 @@
+r"""PowerShell's grammar: a text becomes a tree of tuples, each with its kind and where it begins.
+
+Words are read in two ways, as the shell does: where a statement begins with a variable, a quote, a number or a bracket
+it is an expression (`$a + 1`), else a command with arguments (`reg add HKLM\A /v B`).
+
+Sources:  the language specification of Windows PowerShell (MS-PSLS), about_Parsing, about_Operators,
+          about_Quoting_Rules, about_Special_Characters; curly quotes and long dashes are quotes and dashes there.
+Errors:   `SyntaxProblem`, with the offset.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from failsim.shells.powershell.runtime.command_sites import is_node
+from failsim.shells.powershell.runtime.values import Unknown
+from failsim.syntax.powershell.declarations import Declarations, short_names
+from failsim.syntax.powershell.expressions import as_target, chained, has_calls
+from failsim.syntax.powershell.lexer import (
+    ASSIGNS,
+    DASH,
+    DOUBLE,
+    END_OF_NUMBER,
+    END_OF_WORD,
+    GOES_ON,
+    HIGHEST,
+    LABEL,
+    NUMBER,
+    OPERATOR,
+    PARAMETER,
+    REDIRECTION,
+    REQUIRES,
+    SEPARATORS,
+    SINGLE,
+    TOO_DEEP,
+    UNARY,
+    VARIABLE,
+    Node,
+    joined,
+    parts_of,
+    unsupported,
+)
+
+
+def version_of(text: str) -> int:
+    """The version that a script requires; 5 where it says nothing."""
+    required = REQUIRES.search(text)
+    return int(required[1]) if required else 5
+
+
+def read(text: str) -> Node:
+    """A script as a tree. Raises SyntaxProblem."""
+    return Reader(text).whole()
+
+
+class Reader(Declarations):
+    """Reads scripts, statements and commands."""
+
+    def whole(self) -> Node:
+        """All of the text. Raises SyntaxProblem."""
+        try:
+            script = self.script(0)
+        except RecursionError:  # only if the caller has already used much of Python's stack
+            raise self.problem(TOO_DEEP) from None
+        for part, depth in parts_of(script):
+            if depth > HIGHEST and is_node(part):
+                raise self.problem(TOO_DEEP, part[1])
+        self.breaks()
+        if self.at < len(self.text):
+            raise self.problem(f"unmatched {self.text[self.at]!r}")
+        return script
+
+    # --- scripts and blocks
+
+    def script(self, begin: int) -> Node:
+        """A script or what stands in a script block: parameters, and named blocks or statements."""
+        self.deeper()
+        self.skip(SEPARATORS)
+        outer, self.not_run = self.not_run, []
+        first: list[Node] = []
+        while self.word() == "using" and USING.match(self.text, self.at):
+            first.append(self.statement())
+            self.skip(SEPARATORS)
+        params: list[Node] = []
+        start = self.at
+        said = self.attributes()
+        if self.word() == "param" and self.follows("(", 5):
+            self.at += 5
+            self.breaks()
+            params = self.parameters()
+        else:
+            self.at, said, self.not_run = start, [], []
+        self.skip(SEPARATORS)
+        named: dict[str, list[Node]] = {}
+        while (name := self.word()) in _BLOCKS and self.follows("{", len(name)):
+            self.at += len(name)
+            self.breaks()
+            named[name] = self.block(name)
+            self.skip(SEPARATORS)
+        body = [] if named else self.statements()
+        next((named[name] for name in _BLOCKS if name in named), body)[:0] = first + self.not_run
+        self.not_run = outer
+        self.depth -= 1
+        return "script", begin, params, named, body, tuple(said)
+
+    def block(self, of: str) -> list[Node]:
+        """Statements in braces."""
+        self.needs("{", of)
+        self.deeper()
+        start = self.at
+        statements = self.statements()
+        if not self.takes("}"):
+            raise self.problem("missing closing '}'", start - 1)
+        self.depth -= 1
+        return statements
+
+    def statements(self) -> list[Node]:
+        """Statements up to what closes them."""
+        found: list[Node] = []
+        while True:
+            self.skip(SEPARATORS)
+            if self.at >= len(self.text) or self.text[self.at] in "})":
+                return found
+            found.append(self.statement())
+            self.blank()
+            if self.at < len(self.text) and self.text[self.at] not in "\r\n;})#" and found[-1][0] not in _CLOSED:
+                raise self.problem(
+                    f"unexpected {self.text[self.at : self.at + 20].split()[0]!r} after the end of a statement"
+                )
+
+    # --- statements
+
+    def statement(self) -> Node:
+        begin = self.at
+        if self.sees("["):
+            count = len(self.not_run)
+            self.attributes()
+            if self.word() not in ("class", "enum", "configuration"):
+                self.at = begin
+                del self.not_run[count:]
+        label = LABEL.match(self.text, self.at)
+        if label is not None:
+            self.at = label.end()
+            self.breaks()
+        word = self.word()
+        ahead = self.text[self.at + len(word) : self.at + len(word) + 1]
+        if word in _STATEMENTS and (not ahead or ahead.isspace() or ahead in "({;}#,)&|"):
+            reads = getattr(self, f"_{_STATEMENTS[word]}")
+            self.at += len(word)
+            found: Node = reads(begin, label[1].lower() if label else None, word)
+            return found
+        self.at = begin
+        return (self.within == "configuration" and self.resource()) or self.chain()
+
+    def _condition(self, of: str) -> Node:
+        self.breaks()
+        self.needs("(", of)
+        self.breaks()
+        found = self.chain()
+        self.breaks()
+        self.needs(")", of)
+        self.breaks()
+        return found
+
+    def _if(self, begin: int, _: str | None, __: str) -> Node:
+        ways, other = [(self._condition("if"), self.block("if"))], None
+        while True:
+            back = self.at
+            self.breaks()
+            word = self.word()
+            if word == "elseif":
+                self.at += len(word)
+                ways.append((self._condition(word), self.block(word)))
+            elif word == "else":
+                self.at += len(word)
+                self.breaks()
+                other = self.block(word)
+                break
+            else:
+                self.at = back
+                break
+        return "if", begin, ways, other
+
+    def _while(self, begin: int, label: str | None, word: str) -> Node:
+        return "while", begin, label, self._condition(word), self.block(word)
+
+    def _do(self, begin: int, label: str | None, word: str) -> Node:
+        self.breaks()
+        body = self.block(word)
+        self.breaks()
+        end = self.word()
+        if end not in ("while", "until"):
+            raise self.problem("expected 'while (...)' or 'until (...)' after 'do { ... }'")
+        self.at += len(end)
+        back = self._condition(end)
+        return "do", begin, label, body, back, end == "until"
+
+    def _for(self, begin: int, label: str | None, word: str) -> Node:
+        self.breaks()
+        self.needs("(", word)
+        parts: list[list[Node]] = []
+        for closing in (";", ";", ")"):
+            self.breaks()
+            part = []
+            if self.at < len(self.text) and self.text[self.at] not in ";)":
+                part.append(self.chain())
+                while self.blank() or self.sees(","):
+                    if not self.takes(","):
+                        break
+                    self.breaks()
+                    part.append(self.chain())
+            end = self.at
+            self.breaks()
+            parts.append(part)
+            if closing == ";" and not self.takes(";") and not self.sees(")") and "\n" not in self.text[end : self.at]:
+                raise self.problem("expected ';' between the parts of 'for (...; ...; ...)'")
+        self.needs(")", word)
+        self.breaks()
+        return "for", begin, label, *parts, self.block(word)
+
+    def _foreach(self, begin: int, label: str | None, word: str) -> Node:
+        self.breaks()
+        while self.within == "workflow" and (flag := PARAMETER.match(self.text, self.at)):  # -Parallel, -ThrottleLimit
+            self.at = flag.end()
+            self.breaks()
+            if flag["name"].lower().startswith("t"):
+                self._one_argument()
+                self.breaks()
+        self.needs("(", word)
+        self.breaks()
+        name = VARIABLE.match(self.text, self.at)
+        if name is None:
+            raise self.problem("expected a variable after 'foreach (', as in 'foreach ($item in ...)'")
+        self.at = name.end()
+        self.breaks()
+        if self.word() != "in":
+            raise self.problem("expected 'in' after the variable, as in 'foreach ($item in ...)'")
+        self.at += 2
+        self.breaks()
+        over = self.chain()
+        self.breaks()
+        self.needs(")", word)
+        self.breaks()
+        return "foreach", begin, label, name["braced"] or name["plain"], over, self.block(word)
+
+    def _switch(self, begin: int, label: str | None, word: str) -> Node:
+        flags = set()
+        self.breaks()
+        while (flag := PARAMETER.match(self.text, self.at)) is not None:
+            flags.add(flag["name"].lower())
+            self.at = flag.end()
+            self.breaks()
+        over = self._lines_of(word) if any(flag.startswith("f") for flag in flags) else self._condition(word)
+        self.needs("{", word)
+        clauses: list[Any] = []
+        while True:
+            self.skip(SEPARATORS)
+            if self.takes("}"):
+                return "switch", begin, label, frozenset(flags), over, clauses
+            if self.at >= len(self.text):
+                raise self.problem("missing closing '}' for this switch", begin)
+            if self.word() == "default" and re.match(r"default(?:\s|#[^\n]*\n)*\{", self.text[self.at :], re.I):
+                self.at += len("default")
+                test = None
+            else:
+                test = self._one_argument()
+            self.breaks()
+            clauses.append((test, self.block("a switch clause")))
+
+    def _lines_of(self, word: str) -> Node:
+        """`switch -File PATH` goes over the lines of a file, as Get-Content reads them."""
+        begin = self.at
+        file = self._condition(word) if self.sees("(") else self._one_argument()
+        self.breaks()
+        name = "const", begin, "Get-Content"
+        return "pipeline", begin, [("command", begin, "", name, [("value", begin, file)], self.at)]
+
+    def _data(self, begin: int, _: str | None, word: str) -> Node | None:
+        """`data NAME { ... }`."""
+        self.breaks()
+        name = self.word()
+        self.at += len(name)
+        self.breaks()
+        if (flag := PARAMETER.match(self.text, self.at)) is not None:  # -SupportedCommand
+            self.at = flag.end()
+            self.breaks()
+            self.argument()
+            self.breaks()
+        found = "sub", begin, self.block(word)
+        return ("assign", begin, ("var", begin, name), "", found) if name else found
+
+    def _function(self, begin: int, _: str | None, word: str) -> Node:
+        self.breaks()
+        name = re.compile(r"[^\s(){};|&,]+").match(self.text, self.at)
+        if name is None:
+            raise self.problem(f"expected a name after '{word}', as in '{word} Restart-Role {{ ... }}'")
+        self.at = name.end()
+        self.breaks()
+        given = self.parameters() if self.sees("(") else []
+        self.breaks()
+        self.needs("{", word)
+        around, self.within = self.within, word
+        kind, at, params, named, body, bound = self.script(self.at)
+        self.within = around
+        if given and params:
+            raise self.problem(f"declare the parameters of {name[0]} after its name or in 'param(...)', not both", at)
+        if not self.takes("}"):
+            raise self.problem(f"missing closing '}}' for this {word}", begin)
+        if word == "filter" and body:
+            named, body = {"process": body}, []
+        if word in ("configuration", "workflow"):
+            defaults = [parameter[4] for parameter in given + params if parameter[4] is not None]
+            inside = [*defaults, *body, *(each for statements in named.values() for each in statements)]
+            output = Unknown(f"depends on the {word} {name[0]}, which is not analyzed")
+            named, body = {}, [unsupported(begin, word, inside), ("const", begin, output)]
+            given, params, bound = [], [], ()
+        return "function", begin, name[0], (kind, at, given + params, named, body, bound)
+
+    def _try(self, begin: int, _: str | None, word: str) -> Node:
+        self.breaks()
+        body, catches, final = self.block(word), [], None
+        while True:
+            back = self.at
+            self.breaks()
+            after = self.word()
+            if after == "catch":
+                self.at += len(after)
+                self.breaks()
+                kinds = []
+                while self.sees("["):
+                    kinds.append(self.type_name())
+                    self.breaks()
+                    self.takes(",")
+                    self.breaks()
+                catches.append((tuple(kinds), self.block(after)))
+            elif after == "finally":
+                self.at += len(after)
+                self.breaks()
+                final = self.block(after)
+                break
+            else:
+                self.at = back
+                break
+        if not catches and final is None:
+            raise self.problem("expected 'catch { ... }' or 'finally { ... }' after 'try { ... }'")
+        return "try", begin, body, catches, final
+
+    def _trap(self, begin: int, _: str | None, word: str) -> Node:
+        self.breaks()
+        kinds = (self.type_name(),) if self.sees("[") else ()
+        self.breaks()
+        return "trap", begin, kinds, self.block(word)
+
+    def _leave(self, begin: int, _: str | None, word: str) -> Node:
+        """`break LABEL`, `continue LABEL`."""
+        self.blank()
+        name = self.word()
+        self.at += len(name)
+        if not name and self.text[self.at : self.at + 1] in (*SINGLE, *DOUBLE):
+            name = str(self.string()[2]).lower()
+        elif not name and self.text[self.at : self.at + 1] in ("$", "("):
+            start = self.at
+            self.unary()
+            name = self.text[start : self.at]  # matches no loop, so the script is reported as ending here
+        return word, begin, name or None
+
+    def _give(self, begin: int, _: str | None, word: str) -> Node:
+        """`return`, `exit` and `throw`, with what stands behind them."""
+        self.blank()
+        value = None
+        if self.at < len(self.text) and self.text[self.at] not in "\r\n;})#":
+            value = self.chain()
+        return word, begin, value
+
+    def _define(self, begin: int, _: str | None, word: str) -> Node:
+        return self.definition(begin, word)
+
+    def _using(self, begin: int, _: str | None, __: str) -> Node:
+        """`using module` is Import-Module; namespaces and assemblies run no code."""
+        self.blank()
+        kind = self.word()
+        self.at += len(kind)
+        self.blank()
+        name = self.argument()
+        if kind == "namespace" and name[0] == "const":
+            self.kinds = short_names(name[2]) | self.kinds
+        if kind != "module":
+            return "nothing", begin
+        command = "command", begin, "", ("const", begin, "Import-Module"), [("value", name[1], name)], self.at
+        return "pipeline", begin, [command]
+
+    # --- pipelines
+
+    def chain(self) -> Node:
+        """Pipelines between `&&` and `||`."""
+        begin = self.at
+        first, rest = self.pipeline(), list[Any]()
+        while True:
+            back = self.at
+            self.blank()
+            operator = next((each for each in ("&&", "||") if self.sees(each)), None)
+            if operator is None:
+                self.at = back
+                return chained("chain", begin, first, rest)
+            self.is_newer(f"'{operator}'")
+            self.at += 2
+            self.breaks()
+            rest += operator, self.pipeline()
+
+    def pipeline(self) -> Node:
+        around, self.to_file = self.to_file, None
+        self.deeper()
+        try:
+            return self._pipeline()
+        finally:
+            self.depth -= 1
+            self.to_file = around
+
+    def _pipeline(self) -> Node:
+        begin = self.at
+        elements = [self._first()]
+        if elements[0][0] == "assign":
+            return elements[0]
+        while True:
+            back = self.at
+            self.blank()
+            if not self.sees("|"):
+                self.breaks()
+                if self.sees("|") and not self.sees("||"):
+                    self.is_newer("a line that starts with '|'")
+            if not self.sees("|") or self.sees("||"):
+                self.at = back
+                break
+            self.at += 1
+            self.breaks()
+            if self._is_expression() and not self.sees("@"):
+                raise self.problem(
+                    "expected a command after '|'; an expression is allowed only at the start of a pipeline"
+                )
+            elements.append(self.command())
+        if self.to_file is not None:
+            elements.append(self.to_file)
+        self.blank()
+        if self.sees("&") and not self.sees("&&"):
+            self.at += 1
+            return "background", begin, elements
+        return ("pipeline", begin, elements) if len(elements) > 1 or elements[0][0] == "command" else elements[0]
+
+    def _first(self) -> Node:
+        """What a pipeline begins with: an expression, an assignment or a command."""
+        begin = self.at
+        if not self._is_expression():
+            return self.command()
+        value = self.expression()
+        back = self.at
+        self.blank()
+        assigned = ASSIGNS.match(self.text, self.at)
+        if assigned is None:
+            start = back
+            while REDIRECTION.match(self.text, self.at) and not self.sees("<"):
+                self._redirection()
+                back = self.at
+                self.blank()
+            self.at = back
+            if re.search("[3-6*]>&1", self.text[start:back]):  # only a command can merge these streams
+                block: Node = "block", begin, ("script", begin, [], {}, [value], ()), self.text[begin:start]
+                return "command", begin, ".", block, [], back
+            return value
+        value = as_target(value)
+        if not _holds(value):
+            raise self.problem("invalid assignment; the left side must be a variable, property or index", begin)
+        self.at = assigned.end()
+        self.breaks()
+        return "assign", begin, value, re.sub(f"[{DASH}]", "-", assigned[0][:-1]), self.statement()
+
+    def _is_expression(self) -> bool:
+        char = self.text[self.at : self.at + 1]
+        after = self.text[self.at + 1 : self.at + 2]
+        if char == "!":
+            return not after.isalpha()
+        if char in ("$", "(", "{", "[", ",") or char in (*SINGLE, *DOUBLE) or (char == "@" and after):
+            return True
+        if char == "+" or (char in DASH and char):
+            operator = OPERATOR.match(self.text, self.at)
+            return operator["name"].lower() in UNARY if operator else bool(after) and after in _SIGNED
+        number = NUMBER.match(self.text, self.at)
+        return number is not None and END_OF_NUMBER.match(self.text, number.end()) is not None
+
+    def command(self) -> Node:
+        """A command with its arguments."""
+        begin = self.at
+        operator = ""
+        if self.sees("&") or (self.sees(".") and self.text[self.at + 1 : self.at + 2] in (*" \t{($", *SINGLE, *DOUBLE)):
+            operator = self.text[self.at]
+            self.at += 1
+            self.blank()
+        name = self.argument() if operator else self._name()
+        arguments = []
+        while True:
+            self.blank()
+            if self.at >= len(self.text) or self.text[self.at] in "\r\n;|)}#":
+                break
+            if self.sees("&"):
+                break
+            redirected = REDIRECTION.match(self.text, self.at)
+            if redirected is not None:
+                self._redirection()
+                continue
+            arguments.append(self._command_argument())
+        return "command", begin, operator, name, arguments, self.at
+
+    def _redirection(self) -> None:
+        """Where output goes: a file gets it as from Out-File."""
+        redirected = REDIRECTION.match(self.text, self.at)
+        assert redirected is not None
+        self.at = redirected.end()
+        if "&" in redirected[0]:
+            return
+        if redirected[0] == "<":
+            raise self.problem(
+                "PowerShell does not support '<' redirection; use 'Get-Content FILE |'", redirected.start()
+            )
+        self.blank()
+        begin = self.at
+        file = self.argument()
+        if redirected[0].lstrip("1*") in (">", ">>"):
+            adds = [("parameter", begin, "Append", None)] if ">>" in redirected[0] else []
+            name = ("const", begin, "Out-File")
+            self.to_file = "command", begin, "", name, [("value", begin, file), *adds], self.at
+            if self.text[begin : self.at].lower() == "$null":
+                self.to_file = "command", begin, "", ("const", begin, "Out-Null"), [], self.at
+        elif has_calls(file):
+            self.not_run.append(unsupported(redirected.start(), "redirection", [file]))
+
+    def _command_argument(self) -> Node:
+        begin = self.at
+        if self.sees("--%"):
+            end = re.compile(r"[^\r\n|]*").match(self.text, self.at + 3)
+            assert end is not None
+            self.at = end.end()
+            return "rest", begin, end[0].strip()
+        parameter = PARAMETER.match(self.text, self.at)
+        if parameter is not None:
+            self.at = parameter.end()
+            if not parameter["colon"]:
+                # A bracket goes on with the word: -a[1] is no parameter.
+                return "parameter", begin, parameter["name"], None
+            self.blank()
+            return "parameter", begin, parameter["name"], self.argument()
+        if splat := SPLAT.match(self.text, self.at):
+            self.at = splat.end()
+            return "splat", begin, splat[1]
+        return "value", begin, self.argument()
+
+    def argument(self) -> Node:
+        """One argument, or several with commas between them."""
+        return self._listed(self._one_argument)
+
+    def _one_argument(self) -> Node:
+        begin = self.at
+        char = self.text[self.at : self.at + 1]
+        if char in ("(", "{") or self.text[self.at : self.at + 2] in ("$(", "@(", "@{"):
+            return self.postfix(self.primary(), in_command=True)
+        if (char and char in SINGLE + DOUBLE) or re.match(rf"@[{SINGLE}{DOUBLE}]", self.text[self.at : self.at + 2]):
+            return self.postfix(self.string(), in_command=True)
+        if char == "$":
+            variable = VARIABLE.match(self.text, self.at)
+            if variable is not None and GOES_ON.match(self.text, variable.end()):
+                self.at = variable.end()
+                return self.postfix(self._variable(variable, begin), in_command=True)
+        number = NUMBER.match(self.text, self.at + (char in DASH and bool(char)))
+        if number is not None and END_OF_WORD.match(self.text, number.end()):
+            self.at = number.start()
+            value = self.number()
+            # A number below zero is a text there, which becomes one where it is needed.
+            return ("const", begin, self.text[begin : self.at]) if number.start() > begin else value
+        return self._generic()
+
+    def _name(self) -> Node:
+        r"""A command's name: what looks like a variable in it is none, and a file is written only behind a blank."""
+        begin, text = self.at, ""
+        while self.at < len(self.text) and not END_OF_WORD.match(self.text, self.at):
+            start = self.at
+            if self.text[start] == "`":
+                text += self._escaped()
+            elif self.text[start] in SINGLE + DOUBLE:
+                self.string()
+                text += self.text[start + 1 : self.at - 1]
+            elif self.sees("$(") or self.sees("${"):
+                self.primary()
+                text += self.text[start : self.at]
+            else:
+                text += self.text[start]
+                self.at += 1
+        return self._word(begin, [text])
+
+    def _generic(self) -> Node:
+        r"""A word among the arguments of a command: `HKLM:\A\$b`, `a"b c"`."""
+        begin = self.at
+        parts: list[Any] = []
+        text = ""
+        while self.at < len(self.text) and not END_OF_WORD.match(self.text, self.at):
+            char = self.text[self.at]
+            if char == "`":
+                text += self._escaped()
+            elif char in SINGLE + DOUBLE:
+                inner = self.string()
+                parts += [text, inner]
+                text = ""
+            elif char == "$" and self.sees("$("):
+                parts += [text, self.primary()]
+                text = ""
+            elif char == "$" and (variable := VARIABLE.match(self.text, self.at)) is not None:
+                self.at = variable.end()
+                parts += [text, self._variable(variable, self.at)]
+                text = ""
+            else:
+                text += char
+                self.at += 1
+        return self._word(begin, [*parts, text])
+
+    def _word(self, begin: int, parts: list[Any]) -> Node:
+        if self.text.startswith("<#", begin):
+            raise self.problem("missing closing '#>' for this comment", begin)
+        if self.at == begin:
+            found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the input"
+            raise self.problem(f"expected a command or an argument, found {found}")
+        return joined(begin, parts)
+
+
+def _holds(value: Node) -> bool:
+    """Whether something can be assigned to this."""
+    kind, _, *parts = value
+    if kind == "array":
+        return all(map(_holds, parts[0]))
+    return kind in ("var", "index", "member") or (kind in ("cast", "paren") and _holds(parts[-1]))
+
+
+SPLAT = re.compile(r"@(\w+(?::\w+)*)")
+"""A splatted variable can have a scope: `@using:name`, `@script:name`."""
+USING = re.compile(r"using\s+(?:namespace|module|assembly)\s", re.IGNORECASE)
+_BLOCKS = ("begin", "process", "end", "dynamicparam", "clean")
+_SIGNED = "-+$(0123456789.'\" ![@{,"
+"""With what a value behind a sign begins."""
+_STATEMENTS = {
+    "if": "if",
+    "while": "while",
+    "do": "do",
+    "for": "for",
+    "foreach": "foreach",
+    "switch": "switch",
+    "function": "function",
+    "filter": "function",
+    "try": "try",
+    "trap": "trap",
+    "break": "leave",
+    "continue": "leave",
+    "return": "give",
+    "exit": "give",
+    "throw": "give",
+    "class": "define",
+    "enum": "define",
+    "workflow": "function",
+    "configuration": "function",
+    "using": "using",
+    "data": "data",
+}
+_CLOSED = (
+    *("if", "while", "do", "for", "foreach", "switch", "function", "try", "trap"),
+    *("break", "continue", "background", "nothing", "unsupported"),
+)
+"""Statements whose end is plain: another may follow on the same line."""

@@ -1,0 +1,93 @@
+"""A procedure's file as it was saved: its text, and how to save a changed text in the same way.
+
+Errors:   `ScenarioError` for bytes that are not text, and for an unsupported format (`formats`).
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, defaultdict, deque
+from pathlib import PureWindowsPath
+
+from msgspec import Struct
+
+from failsim.syntax.batch_encoding import BATCH_SUFFIXES, batch_bytes, check_endings, read_batch
+from failsim.syntax.mail import MailError, is_encoded_mail, mail_text
+from failsim.syntax.unsupported_formats import binary_problem, text_problem
+from failsim.syntax.yaml_document import ScenarioError
+from failsim.text import WESTERN, Text, TextError, bytes_in, read_text
+
+_POWERSHELL_END = re.compile(r"(\r\n|\n|\r)")
+"""PowerShell ends a line at CR, LF or CR LF (language specification, 2.2.2), so CR CR LF is two line endings."""
+_END = re.compile(r"((?<!\r)\r++\n|\n|\r)")
+_BATCH_START = re.compile(rb"\s*@(?:echo\s+off|chcp)\b", re.IGNORECASE)
+
+
+class Saved(Struct, frozen=True):
+    """`text` has LF line endings; `endings` are the file's own, one for each line that has one.
+
+    `encoding` is a codec's name; `marked`: the file has a byte order mark. `console`: for a batch file that is read as
+    cmd.exe reads it, the code page before any `chcp`. `remarks`: assumptions that the user should know of.
+    """
+
+    text: str
+    endings: tuple[str, ...]
+    encoding: str
+    marked: bool = False
+    console: int | None = None
+    is_powershell: bool = False
+    is_mail: bool = False
+    remarks: tuple[str, ...] = ()
+
+    def needs_mark(self, text: str) -> bool:
+        """Whether a changed script is no longer ASCII, so that Windows PowerShell would misread it as ANSI."""
+        is_plain = self.encoding == "utf-8" and not self.marked and self.text.isascii()
+        return self.is_powershell and is_plain and not text.isascii()
+
+    def with_endings(self, text: str) -> str:
+        """A changed text in which each line keeps its line ending, and a new line gets the commonest one."""
+        usual = Counter(self.endings or ("\n",)).most_common(1)[0][0]
+        own: defaultdict[str, deque[str]] = defaultdict(deque)
+        for line, ending in zip(self.text.split("\n"), self.endings, strict=False):
+            own[line].append(ending)
+        *lines, last = text.split("\n")
+        return "".join(line + (own[line].popleft() if own[line] else usual) for line in lines) + last
+
+    def encode(self, text: str) -> bytes:
+        """A changed text with this file's encoding, byte order mark and line endings. Raises UnicodeEncodeError."""
+        text = "\ufeff" * (self.marked or self.needs_mark(text)) + self.with_endings(text)
+        return bytes_in(text, self.encoding) if self.console is None else batch_bytes(text, self.console)
+
+
+def read_saved(data: bytes | str, file: str, code_page: int = WESTERN) -> Saved:
+    """Read a procedure. A `str` is already decoded, so no code page applies to it. Raises ScenarioError."""
+    decoded = isinstance(data, str)
+    data = data.encode("utf-8", "surrogatepass") if isinstance(data, str) else data
+    if problem := binary_problem(data):
+        raise ScenarioError(file, 1, 1, problem)
+    suffix = PureWindowsPath(file).suffix.lower()
+    is_powershell = suffix in (".ps1", ".psm1")
+    is_batch = suffix in BATCH_SUFFIXES or (not suffix and _BATCH_START.match(data) is not None)
+    console, remarks, is_mail = None, list[str](), False
+    try:
+        if is_batch and not decoded:
+            found, console, assumed = read_batch(data, code_page)
+            remarks += [f"{file}:{assumed}"] if assumed else []
+        else:
+            found = read_text(data, code_page)
+        if is_batch:
+            check_endings(found.text)
+        is_mail = not (is_batch or is_powershell) and is_encoded_mail(found.text, unknown_encoding=found.assumed)
+        if is_mail:
+            source = data if found.assumed else found.text.encode("utf-8", "surrogatepass")
+            found = Text(mail_text(source, code_page), "utf-8")
+            remarks.append(f"{file}: decoded from MIME; line numbers refer to the subject and the decoded text")
+    except TextError as error:
+        raise ScenarioError(file, error.line, error.column, error.problem) from None
+    except MailError as error:
+        raise ScenarioError(file, 1, 1, str(error)) from None
+    if problem := text_problem(found.text):
+        raise ScenarioError(file, 1, 1, problem)
+    parts = (_POWERSHELL_END if is_powershell else _END).split(found.text)
+    text, endings = "\n".join(parts[::2]), tuple(parts[1::2])
+    return Saved(text, endings, found.encoding, found.marked, console, is_powershell, is_mail, tuple(remarks))

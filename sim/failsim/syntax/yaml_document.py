@@ -1,0 +1,285 @@
+"""A YAML document with the place of every key and value, read by YAML 1.2's rules.
+
+PyYAML's libyaml composer gives the places, fast; but it is YAML 1.1, where the step key `on` is a boolean and `1:30`
+a number. So scalars are resolved here, by the 1.2 core schema. Anchors, aliases, tags and several documents are no
+part of the language: a scenario is read from top to bottom, and nothing in it grows.
+
+Errors: `ScenarioError`, always one line: `FILE:LINE:COLUMN: what is wrong; what would be right`.
+"""
+
+from __future__ import annotations
+
+import difflib
+import re
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import yaml
+
+from failsim.overwrite_guard import protect
+from failsim.scenario.misplaced import SCENARIO_SUFFIXES
+from failsim.syntax.yaml_errors import mistake
+
+SIZE_LIMIT = 4 << 20
+"""Bytes: a scenario is text that people write."""
+
+DEPTH_LIMIT = 40
+
+_INTEGER = re.compile(r"[-+]?[0-9]+\Z")
+_HEX = re.compile(r"0[xX][0-9a-fA-F]+\Z")
+_PADDED = re.compile(r"[-+]?0[0-9]+\Z")
+_OCTAL = re.compile(r"0o[0-7]+\Z")
+_FLOAT = re.compile(r"[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?\Z")
+_WORDS = {"true": True, "True": True, "TRUE": True, "false": False, "False": False, "FALSE": False} | dict.fromkeys(
+    ("", "~", "null", "Null", "NULL")
+)
+
+
+class ScenarioError(ValueError):
+    """A scenario that cannot be used: where, what is wrong, what would be right. `str()` is one line."""
+
+    def __init__(self, file: str, line: int, column: int, problem: str) -> None:
+        self.file = file
+        self.line = line
+        self.column = column
+        self.problem = one_line(problem)
+        super().__init__(file, line, column, problem)
+
+    def __str__(self) -> str:
+        return f"{one_line(self.file)}:{self.line}:{self.column}: {self.problem}"
+
+
+class Item:
+    """A value of the document and where it stands (line and column from 1).
+
+    `value` is a dict of text to Item, a list of Items, or a scalar; `keys` are the places of a dict's keys.
+    `plain`: the first character stands at the column itself (no quote before it). `padded`: how a number is written
+    that begins with noughts, where perhaps a text was meant.
+    """
+
+    __slots__ = ("column", "keys", "line", "padded", "plain", "value")
+
+    def __init__(self, value: Any, line: int, column: int, *, plain: bool = True) -> None:
+        self.value = value
+        self.line = line
+        self.column = column
+        self.plain = plain
+        self.padded = ""
+        self.keys: dict[str, Item] = {}
+
+    def place(self, offset: int) -> tuple[int, int]:
+        """Line and column of a character of its text, from 0, as far as the text stands in the file as it is."""
+        if not offset or "\n" in str(self.value):
+            return self.line, self.column
+        return self.line, self.column + offset + (0 if self.plain else 1)
+
+    def get(self, key: str) -> Item | None:
+        """The item below that key."""
+        assert isinstance(self.value, dict), f"{self.value!r} is not a mapping"
+        found: Item | None = self.value.get(key)
+        return found
+
+    def items(self) -> Iterable[tuple[str, Item]]:
+        assert isinstance(self.value, dict), f"{self.value!r} is not a mapping"
+        return self.value.items()
+
+    def data(self) -> Any:
+        """The value without places."""
+        if isinstance(self.value, dict):
+            return {key: item.data() for key, item in self.value.items()}
+        if isinstance(self.value, list):
+            return [item.data() for item in self.value]
+        return self.value
+
+
+def item_of(data: Any) -> Item:
+    """Data as a document's items, which then stand nowhere."""
+    if isinstance(data, dict):
+        item = Item({key: item_of(each) for key, each in data.items()}, 0, 0)
+        item.keys = {key: Item(key, 0, 0) for key in data}
+        return item
+    return Item([item_of(each) for each in data] if isinstance(data, list) else data, 0, 0)
+
+
+class Kind(NamedTuple):
+    """A kind of input file: a sentence that describes it, and its usual extensions."""
+
+    words: str
+    suffixes: tuple[str, ...]
+
+
+SCENARIO_FILE = Kind("a scenario is a YAML file", SCENARIO_SUFFIXES)
+
+
+def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
+    """The bytes of a file that people write, a pipe included. Raises ScenarioError for one that is none."""
+    if not file:
+        raise ScenarioError("''", 1, 1, f"the file name is empty; {kind.words}")
+    if any("\ud800" <= char <= "\udfff" for char in file):  # bytes that Python could not read as text (PEP 383)
+        raise ScenarioError(file, 1, 1, "the file name is not valid Unicode; rename the file")
+    if path.is_dir():
+        raise ScenarioError(file, 1, 1, f"expected a file, found a folder; {kind.words}")
+    protect(path)
+    try:
+        with path.open("rb") as opened:
+            data = opened.read(SIZE_LIMIT + 1)  # never more: a device has no size, and may have no end
+    except FileNotFoundError:
+        raise ScenarioError(file, 1, 1, f"file not found{_there(path, kind.suffixes)}") from None
+    except (OSError, ValueError) as error:  # ValueError: no name of a file (it has a NUL)
+        reason = getattr(error, "strerror", None) or error
+        raise ScenarioError(file, 1, 1, f"cannot read the file ({reason}); check the path and permissions") from None
+    if len(data) > SIZE_LIMIT:
+        raise ScenarioError(file, 1, 1, f"the file is larger than {SIZE_LIMIT >> 20} MiB; {kind.words}")
+    return data
+
+
+def _there(path: Path, suffixes: tuple[str, ...]) -> str:
+    """What may have been meant by a file that is not there."""
+    if set("*?[") & set(path.name):
+        return "; no file matches the pattern"
+    try:
+        names = {each.stem: each.name for each in sorted(path.parent.iterdir()) if each.suffix in suffixes}
+    except OSError:
+        return "; the folder does not exist"
+    close = difflib.get_close_matches(path.stem, names, n=1)
+    return f"; did you mean '{names[close[0]]}'?" if close else "; check the path"
+
+
+def compose(data: bytes, file: str) -> Item:
+    """The document's one value, with places. Raises ScenarioError."""
+    if data.startswith((b"\xff\xfe", b"\xfe\xff")) or b"\0" in data[:2]:
+        raise ScenarioError(
+            file, 1, 1, "the file is UTF-16 (the default for '>' in Windows PowerShell); save it as UTF-8"
+        )
+    text = utf8(data, file)
+    if not text.strip():
+        raise ScenarioError(file, 1, 1, "the file is empty; it needs at least a 'cluster:' section")
+    loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+    try:
+        _refuse(text, file, loader)
+        node = yaml.compose(text, Loader=loader)
+    except yaml.MarkedYAMLError as error:
+        line, column, said = mistake(error, text)
+        raise ScenarioError(file, line, column, f"invalid YAML: {said}") from None
+    except yaml.YAMLError as error:
+        offset = getattr(error, "position", 0)
+        line = text.count("\n", 0, offset) + 1
+        column = offset - (text.rfind("\n", 0, offset) + 1) + 1
+        raise ScenarioError(file, line, column, f"invalid YAML: {_character(text[offset : offset + 1])}") from None
+    if node is None:
+        raise ScenarioError(file, 1, 1, "the file is empty; it needs at least a 'cluster:' section")
+    return _item(node, file)
+
+
+def utf8(data: bytes, file: str) -> str:
+    """The text of a file, without its byte order mark. Raises ScenarioError where it is not UTF-8."""
+    try:
+        return data.decode("utf-8-sig")
+    except UnicodeDecodeError as error:
+        before = re.split(rb"\r\n|\r|\n", data[: error.start])
+        raise ScenarioError(file, len(before), len(before[-1]) + 1, "the file is not UTF-8; save it as UTF-8") from None
+
+
+def _character(char: str) -> str:
+    return f"character U+{ord(char):04X} is not allowed; remove it" if char else "unexpected end of file"
+
+
+def _refuse(text: str, file: str, loader: Any) -> None:
+    """Refuse what YAML has and the language has not, before anything is built from it."""
+    depth = documents = 0
+    for event in yaml.parse(text, Loader=loader):
+        mark = event.start_mark
+        assert mark is not None
+        line, column = mark.line + 1, mark.column + 1
+        if isinstance(event, yaml.DocumentStartEvent):
+            documents += 1
+            if documents > 1:
+                raise ScenarioError(file, line, column, "found a second YAML document; use one file per scenario")
+        elif isinstance(event, yaml.AliasEvent):
+            raise ScenarioError(
+                file, line, column, f"YAML alias '*{event.anchor}' is not supported; write out the value"
+            )
+        elif isinstance(event, yaml.NodeEvent):
+            if event.anchor is not None:
+                raise ScenarioError(file, line, column, f"YAML anchor '&{event.anchor}' is not supported; remove it")
+            tag = getattr(event, "tag", None)
+            if tag not in (None, "!"):
+                raise ScenarioError(file, line, column, f"YAML tag '{tag}' is not supported; remove it")
+        if isinstance(event, yaml.CollectionStartEvent):
+            depth += 1
+            if depth > DEPTH_LIMIT:
+                raise ScenarioError(file, line, column, f"nested deeper than {DEPTH_LIMIT} levels; check the brackets")
+        elif isinstance(event, yaml.CollectionEndEvent):
+            depth -= 1
+
+
+def _item(node: yaml.Node, file: str) -> Item:
+    line, column = node.start_mark.line + 1, node.start_mark.column + 1
+    if isinstance(node, yaml.ScalarNode):
+        plain = not node.style  # libyaml says "" where pure Python says None
+        scalar = Item(_scalar(node.value) if plain else node.value, line, column, plain=plain)
+        if plain and _PADDED.match(node.value):
+            scalar.padded = node.value
+        return scalar
+    if isinstance(node, yaml.SequenceNode):
+        return Item([_item(child, file) for child in node.value], line, column)
+    assert isinstance(node, yaml.MappingNode)
+    entries: dict[str, Item] = {}
+    item = Item(entries, line, column)
+    for key_node, value_node in node.value:
+        key = _item(key_node, file)
+        if isinstance(key_node, yaml.ScalarNode):
+            key.value = key_node.value  # a key is text, whatever it looks like: on, 1, null
+        if not isinstance(key.value, str):
+            raise ScenarioError(file, key.line, key.column, "a key cannot be a list or a mapping; put it in quotes")
+        if key.value in entries:
+            raise ScenarioError(file, key.line, key.column, f"duplicate key {quoted(key.value)}; remove one of them")
+        entries[key.value] = _item(value_node, file)
+        item.keys[key.value] = key
+    return item
+
+
+def _scalar(text: str) -> Any:
+    """A plain scalar by YAML 1.2's core schema: `on`, `yes` and `1:30` are text."""
+    if text in _WORDS:
+        return _WORDS[text]
+    if _INTEGER.match(text):
+        return int(text[:40])  # what has more digits fits nowhere, and Python would refuse to read thousands of them
+    if len(text) <= 40:
+        if _HEX.match(text):
+            return int(text, 16)
+        if _OCTAL.match(text):
+            return int(text[2:], 8)
+        if _FLOAT.match(text):
+            return float(text)
+    return text
+
+
+def one_line(text: str) -> str:
+    """The text on one line, unprintable characters escaped."""
+    return "".join(char if char.isprintable() else char.encode("unicode_escape").decode("ascii") for char in text)
+
+
+def quoted(text: object, width: int = 60) -> str:
+    """The user's own text between quotes, shortened."""
+    shown = one_line(str(text))
+    return f"'{shown}'" if len(shown) <= width else f"'{shown[: width - 3]}...'"
+
+
+def one_of(words: Iterable[object]) -> str:
+    """`a, b or c`."""
+    *others, last = map(str, words)
+    return f"{', '.join(others)} or {last}" if others else last
+
+
+def nearest(word: str, known: Iterable[str]) -> str:
+    """`; did you mean 'X'?`, or the known words where none is near."""
+    names = list(dict.fromkeys(known))
+    folded = {name.lower(): name for name in names}
+    begun = max((name for name in folded if len(name) > 1 and word.lower().startswith(name)), key=len, default=None)
+    close = [begun] if begun else difflib.get_close_matches(word.lower()[:200], folded, n=1, cutoff=0.6)
+    if close:
+        return f"; did you mean '{folded[close[0]]}'?"
+    listed = ", ".join(f"'{name}'" for name in names[:12]) + (" ..." if len(names) > 12 else "")
+    return f"; expected {'one of: ' if len(names) > 1 else ''}{listed}" if names else "; none are defined"

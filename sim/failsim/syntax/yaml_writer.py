@@ -1,0 +1,128 @@
+"""A scenario's document as YAML that reads like the library's: what is short stands on one line, steps stand apart.
+
+Holds:   what is written is read back equal, by `failsim.syntax.yaml_document` (YAML 1.2's rules: `on` is a text).
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+
+WIDTH = 120
+OPEN = {
+    ("cluster",),
+    ("cluster", "groups"),
+    ("cluster", "groups", "*"),
+    ("cluster", "groups", "*", "resources"),
+    ("registry",),
+    ("steps",),
+    ("steps", "*"),
+    ("may",),
+    ("choices",),
+    ("expect",),
+}
+"""What never stands on one line; `*` is any name, or an entry of a list."""
+
+Path = tuple[str, ...]
+
+_MARKS = r"-A-Za-z0-9_+.\\/()*'\",$%=@~<>;?|"
+_BEYOND = r"[^\0-\xa0\U00010000-\U0010ffff]"
+"""U+00A1 to U+FFFF, by what they are not: as a range they take a twentieth of a call's start to compile."""
+_PLAIN = re.compile(rf"(?:[A-Za-z0-9_+.\\/]|{_BEYOND})(?:[{_MARKS} :]|{_BEYOND})*+(?<![ :])\Z")
+_NO_TEXT = re.compile(
+    r"([-+]?[0-9]+|0x[0-9a-fA-F]+|0o[0-7]+|[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?"
+    r"|true|True|TRUE|false|False|FALSE|null|Null|NULL|~|)\Z"
+)
+
+
+def write(document: dict[str, Any]) -> str:
+    """The document as a file's text."""
+    return "\n".join(_map(document, ())) + "\n"
+
+
+def _map(entries: dict[str, Any], path: Path) -> Iterator[str]:
+    pad = "  " * len(path)
+    for key, value in entries.items():
+        head = f"{pad}{_scalar(key)}:"
+        if key == "about" and not path:
+            yield f"{head} >"
+            yield from _folded(value)
+            continue
+        below = _open(path, key)
+        if isinstance(value, str) and _stands_in_lines(value):
+            yield f"{head} |2{'-' if not value.endswith(chr(10)) else '+' if value.endswith(chr(10) * 2) else ''}"
+            yield from (f"{pad}  {each}" if each else "" for each in value.removesuffix("\n").split("\n"))
+            continue
+        if not isinstance(value, dict | list):
+            yield f"{head} {_scalar(value)}"
+        elif not value:
+            yield f"{head} {_flow(value)}"
+        elif below not in OPEN and len(line := f"{head} {_flow(value)}") <= WIDTH:
+            yield line
+        else:
+            yield head
+            yield from _map(value, below) if isinstance(value, dict) else _list(value, below)
+
+
+def _stands_in_lines(text: str) -> bool:
+    """Whether a text of several lines can be written as it is."""
+    return text.strip("\n") != "" and "\n" in text and text.replace("\n", "").replace("\t", "").isprintable()
+
+
+def _open(path: Path, key: str) -> Path:
+    """The path below, by a name of OPEN where it has one."""
+    return (*path, key) if (*path, key) in OPEN else (*path, "*")
+
+
+def _list(entries: list[Any], path: Path) -> Iterator[str]:
+    pad = "  " * len(path)
+    for each in entries:
+        if isinstance(each, dict) and each and ((*path, "*") in OPEN or len(f"{pad}- {_flow(each)}") > WIDTH):
+            first, *others = _map(each, (*path, "*"))
+            yield f"{pad}- {first.lstrip()}"
+            yield from others
+        else:
+            yield f"{pad}- {_flow(each)}"
+
+
+def _flow(value: Any) -> str:
+    if isinstance(value, dict):
+        return "{" + ", ".join(f"{_scalar(key, flow=True)}: {_flow(each)}" for key, each in value.items()) + "}"
+    if isinstance(value, list):
+        return "[" + ", ".join(_quoted(each) if "\\" in str(each) else _flow(each) for each in value) + "]"
+    return _scalar(value, flow=True)
+
+
+def _scalar(value: Any, *, flow: bool = False) -> str:
+    if value is None:
+        return "null"
+    if not isinstance(value, str):
+        return json.dumps(value)
+    if not value.isprintable():
+        return '"' + "".join(map(_escaped, value)) + '"'
+    if not _PLAIN.match(value) or _NO_TEXT.match(value) or ": " in value or (flow and "," in value):
+        return _quoted(value)
+    return value
+
+
+def _escaped(char: str) -> str:
+    if char in '"\\':
+        return f"\\{char}"
+    return char if char.isprintable() else f"\\U{ord(char):08x}"
+
+
+def _quoted(value: Any) -> str:
+    return "'" + value.replace("'", "''") + "'" if isinstance(value, str) and value.isprintable() else _flow(value)
+
+
+def _folded(text: str) -> Iterator[str]:
+    line = ""
+    for word in text.split():
+        if line and len(line) + 1 + len(word) > WIDTH - 2:
+            yield f"  {line}"
+            line = word
+        else:
+            line = f"{line} {word}" if line else word
+    yield f"  {line}"

@@ -1,0 +1,161 @@
+"""What a text says of the cluster's state: "the instance is on DB1", "wait until the Spooler is offline".
+
+It is held against the cluster when its turn comes. Where it is not so, the text counts on something else.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from failsim.commands.arguments import Names, find
+from failsim.history.events import NO_COMMAND
+from failsim.tickets.entities import Thing, Token, tokens
+from failsim.tickets.items import Claim
+from failsim.tickets.lexicon import words_of
+
+_LEADS = words_of("""
+    check verify confirm ensure make sure see wait until till for once when after as soon while with since now
+    that then next first please also and so whether just double-check necessary prerequisite prerequisites
+    precondition preconditions requirement important attention caution warning note
+""")
+"""How a sentence begins that says what is to be so."""
+
+_FILLS = words_of("""
+    here the a is are be been has have must should to was were that which it's comes come gone went shows show stays
+    says reads reports after afterwards too stay remains remain now still both all again currently already fully
+    really at moment there status state role roles group groups resource resources service services instance node
+    nodes server servers cluster clustered application active present any more longer anymore do does did taken
+    brought put
+""")
+_STATES = {
+    **dict.fromkeys(
+        (
+            "online",
+            "running",
+            "runs",
+            "up",
+            "started",
+            "available",
+            "healthy",
+            "green",
+            "back",
+            "starts",
+            "fine",
+            "ok",
+            "okay",
+            "well",
+        ),
+        "Online",
+    ),
+    **dict.fromkeys(("offline", "stopped", "down"), "Offline"),
+    **dict.fromkeys(("paused", "drained"), "Paused"),
+}
+_OPPOSITE = {"Online": "Offline", "Offline": "Online"}
+_WHERE = ("on", "by", "to")
+_MOVED = ("owned", "hosted", "lives", "moved", "sits", "resides")
+_OWNS = ("owns", "hosts", "runs", "has")
+_ASIDE = re.compile(
+    r"\A\W*(?:failover\s+)?cluster\s+(?:manager|administrator)\s*:"
+    r"|\bin\s+(?:the\s+)?(?:failover\s+)?cluster\s+(?:manager|administrator)\b|\bbefore\s+(?:you\s+)?\w+(?:ing)?(?:\s+on)?\W*\Z"
+    r"|\bthe\s+failover\s+cluster\s+manager\b|(?<=\w)\s+(?:for|until|till|after)\s+(?:the|that)\b.*\Z"
+    r"|\bin\s+the\s+cluster\b|\b(?:today|tonight|(?:this|next)\s+(?:week|month|year|morning|evening))\b",
+    re.IGNORECASE,
+)
+
+
+_ROLE_OF_NODE = re.compile(
+    r"""\W*(?:(?:(?:log\s?on|connect|rdp|ssh|go)\s+to|on)\s+)?(?:the\s+)?(?P<said>[\w-]+(?:\s+node)?)
+    (?:(?P<states>\s+is)\s+|,\s+|\s*\()(?:currently\s+|now\s+)?(?:the\s+)?(?P<of>[\w-]+(?:\s+(?:node|one|owner))?)\b
+    (?P<role>(?:\s+(?:of|for)\s+[^,):]+)?)\W*(?P<rest>.*)""",
+    re.IGNORECASE | re.VERBOSE | re.DOTALL,
+)
+_ACTIVE = words_of("active owning owner current primary")
+_PASSIVE = words_of("passive standby inactive secondary")
+
+
+_FIELD = re.compile(r"\W*(?:current\s+)?(?P<of>\w+)(?:\s+(?:node|server))?\W*:\W*(?P<node>\w[\w-]*)\W*", re.IGNORECASE)
+
+
+def of_form(line: int, text: str, names: Names) -> Claim | None:
+    """`Passive node: DB2`, of the one role there is, at the head of a form."""
+    found = _FIELD.fullmatch(text)
+    node = None if found is None else find(found["node"], names.nodes)
+    if found is None or node is None or len(names.groups) != 1 or found["of"].lower() not in _ACTIVE | _PASSIVE:
+        return None
+    denied = found["of"].lower() in _PASSIVE
+    return Claim(line, text, NO_COMMAND, thing=Thing("Group", names.groups[0]), node=node, denied=denied)
+
+
+def of_node(line: int, whole: str, text: str, names: Names, about: Sequence[Thing]) -> tuple[list[Claim], str]:
+    """`DB1 is the active node`, `on DB1, the active node, ...`, and what else it says."""
+    found = _ROLE_OF_NODE.fullmatch(text)
+    if found is None:
+        return [], text
+    said, of = (found[part].lower().split()[0] for part in ("said", "of"))
+    node = next((name for name in names.nodes if name.lower() in (said, of)), None)
+    other = of if node is not None and node.lower() == said else said
+    named = [
+        each for each in (*tokens(found["role"], names), *about) if isinstance(each, Thing) and each.kind != "Node"
+    ]
+    roles = named[:1] or [Thing("Group", name) for name in names.groups[:1]]
+    if node is None or other not in _ACTIVE | _PASSIVE or not (found["states"] or named or len(names.groups) == 1):
+        return [], text
+    denied = other in _PASSIVE
+    rest = re.sub(r"\Aand\s+", "it ", found["rest"])
+    return [Claim(line, whole, NO_COMMAND, thing=each, node=node, denied=denied) for each in roles], rest
+
+
+def claimed(line: int, whole: str, text: str, names: Names, about: Sequence[Thing] = ()) -> list[Claim]:
+    """What this part of a line says to be so, if that is all that it says; `whole`: the line, for people."""
+    found = tokens(_ASIDE.sub(" ", text), names, about)
+    words = [each for each in found if isinstance(each, Thing) or re.search(r"\w", each)]
+    while words and words[0] in _LEADS:
+        del words[0]
+    if len(words) > 1 and words[0] == "owner" and words[-1] in [Thing("Node", name) for name in names.nodes]:
+        between = [each for each in words[1:-1] if each not in _FILLS]
+        roles = [each for each in about if each.kind != "Node"] or [Thing("Group", name) for name in names.groups[:1]]
+        if not between and (len(names.groups) == 1 or about):  # `owner node is DB2`
+            return [Claim(line, whole, NO_COMMAND, thing=each, node=words[-1].name) for each in roles]
+    owned = _owned(words)
+    if owned:
+        return [Claim(line, whole, NO_COMMAND, thing=each, node=owned[0].name) for each in owned[1:]]
+    node, words = _place(words)
+    waits = re.search(r"\b(?:wait|until)\b", text, re.IGNORECASE) is not None
+    things = [each for each in words if isinstance(each, Thing)] or [each for each in about if waits]
+    if waits and not things and len(names.groups) == 1:
+        things = [Thing("Group", names.groups[0])]
+    said = [each for each in words if isinstance(each, str) and each not in _FILLS and each != "and"]
+    negated = said[:1] in (["not"], ["no"])
+    states = {_STATES.get(each, "") for each in said[negated:]}
+    if (
+        "" in states
+        or len(states) > 1
+        or not (states or node)
+        or (node and any(each.kind == "Node" for each in things))
+    ):
+        return []
+    state = next(iter(states), "")
+    if negated and not node and state in _OPPOSITE:
+        state, negated = _OPPOSITE[state], False
+    return [Claim(line, whole, NO_COMMAND, thing=each, state=state, node=node, denied=negated) for each in things]
+
+
+def _owned(words: Sequence[Token]) -> list[Thing]:
+    """`DB1 hosts the instance`: the node, and what it hosts."""
+    rest = [each for each in words if isinstance(each, Thing) or each in _OWNS or each not in _FILLS]
+    if len(rest) < 3 or not (isinstance(rest[0], Thing) and rest[0].kind == "Node" and rest[1] in _OWNS):
+        return []
+    things = [each for each in rest[2:] if isinstance(each, Thing) and each.kind != "Node"]
+    return [rest[0], *things] if len(things) == len(rest) - 2 else []
+
+
+def _place(words: list[Token]) -> tuple[str, list[Token]]:
+    """The node on which something is said to be, and the words without it."""
+    for place, token in enumerate(words):
+        if token in _WHERE:
+            behind = [each for each in words[place + 1 :] if each not in _FILLS]
+            if behind and isinstance(behind[0], Thing) and behind[0].kind == "Node":
+                rest = [each for each in words[:place] if each not in _MOVED]
+                return behind[0].name, [*rest, *behind[1:]]
+    return "", words

@@ -1,0 +1,144 @@
+"""Whether a sentence is talk: whether nothing on a cluster changes because of it, and nothing depends on it.
+
+People say both in countless ways and in the same words: `the restart took an hour`, `the restart comes afterwards`. So
+it is not worked out by rules but learnt: each word, its neighbours, and the groups of words that mean much the same
+speak for the one or for the other, and what they say is added up. `python -m tests.sentences.learn` learns it anew and
+tells how often it is wrong on sentences that it has not seen.
+
+Source:   `classifier.json`, from the sentences beside that program, which are model-labelled; the groups are made of how near
+          words are in sentence-transformers/all-MiniLM-L6-v2 (Apache-2.0).
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import lru_cache
+from importlib.resources import files
+from itertools import pairwise
+
+import msgspec
+from msgspec import Struct
+
+from failsim.commands.arguments import Names
+from failsim.tickets.command_text import does
+from failsim.tickets.entities import parts_of
+from failsim.tickets.lexicon import words_of
+
+NODE, ROLE, RESOURCE, PART = "<node>", "<role>", "<resource>", "<part>"
+VALUE, SETTING, CLOCK, NUMBER, DONE = "<value>", "<setting>", "<clock>", "<number>", "<done>"
+"""What stands for a name of the cluster or a part of one; for a number and a name that the commands have; for other
+numbers; and for a verb that the commands carry out."""
+
+SIZES = 3
+"""Into groups of so many sizes the words are put."""
+
+_STEP = re.compile(r"\A\W*\d+[.)]\s+")
+_CLOCK = re.compile(r"\b\d{1,2}[:.]\d\d\b(?:\s*(?:[ap]\.?m\b\.?|h\b|uhr\b))?")
+_SETTING = re.compile(r"(?:/v\s+|-Name\s+|\s)[\"']?([A-Za-z]\w+)[\"']?(?=\s+(?:/t|/d|/f|-Value|-Type|\S+\s*\Z))")
+_WORD = re.compile(r"<[a-z]+>|[a-z][a-z'-]*[a-z]|[a-z]|[?!.:;,]")
+
+
+class Commands(Struct, frozen=True):
+    """The commands that a sentence speaks of: those that it leads to, and all of its text; `heads`: it is a title."""
+
+    led_to: str = ""
+    every: str = ""
+    heads: bool = False
+
+
+class Learnt(Struct, frozen=True):
+    """`groups`: those of a word, the largest first; `weights`: how much a feature speaks for more than talk."""
+
+    groups: dict[str, str]
+    weights: dict[str, int]
+
+
+def is_talk(text: str, names: Names, commands: Commands, margin: int = 0) -> bool:
+    """Whether the classifier takes a sentence, or a part of one, for commentary, by at least this margin."""
+    return speaks_for_talk(words(_STEP.sub("", text), names, commands), learnt(), TITLE * commands.heads - margin)
+
+
+def repeats_commands(text: str, names: Names, commands: Commands) -> bool:
+    """Whether a sentence only says what the commands below it do."""
+    said = words(_STEP.sub("", text), names, commands)
+    return DONE in said and _CAPTIONS.issuperset(said)
+
+
+def has_unseen_word(text: str, said: Sequence[str]) -> bool:
+    """Whether a sentence begins with a rare word, or has one without a weight. `said`: its words."""
+    plain = {word.lower() for word in re.findall(r"(?:\A[A-Z]|(?<=\s)[a-z])[a-z]{3,}(?![\w\\'-]|\.\w)", text)}
+    rare = [word for word in said if word in plain and word not in learnt().groups]
+    return any(word == said[0] or word not in learnt().weights for word in rare)
+
+
+def is_english(text: str) -> bool:
+    """Whether most words of a line are in the classifier's vocabulary. Names alone count as English."""
+    found = re.findall(r"[^\W\d_]{3,}", text)
+    if all(word[0].isupper() and word.isascii() for word in found):
+        return True
+    plain = [word.lower() for at, word in enumerate(found) if not (at and word[0].isupper() and word.isascii())]
+    return 2 * sum(word in learnt().groups for word in plain) > len(plain)
+
+
+def settings_of(commands: str) -> set[str]:
+    """The names of the values that commands set, in lower case."""
+    return {name.lower() for name in _SETTING.findall(commands)}
+
+
+_CAPTIONS = words_of("""
+    <done> <node> <role> <resource> <part> <value> <setting> the a an of on for to in from with then now next first
+    please and we you role group service resource node server cluster value key setting registry checkpoint again
+    away it them both all every one after other everything services roles groups resources nodes up down back : , .
+    today tonight
+""")
+"""The words of which a sentence is made that says what the commands do and no more: `Then restart the role:`."""
+
+
+TITLE = 60
+"""So much speaks for talk where a line heads a text, whose steps say what is done."""
+
+
+def speaks_for_talk(said: Sequence[str], by: Learnt, least: int = 0) -> bool:
+    """Whether the words of a sentence, all together, do."""
+    return by.weights[""] + sum(by.weights.get(each, 0) for each in set(features(said, by.groups))) < least
+
+
+@lru_cache(1)
+def learnt() -> Learnt:
+    """What was learnt."""
+    return msgspec.json.decode(files(__package__).joinpath("classifier.json").read_bytes(), type=Learnt)
+
+
+def words(text: str, names: Names, commands: Commands) -> list[str]:
+    """The words of a sentence in small letters, with signs for what is called otherwise in each text."""
+    for sign, of in ((ROLE, names.groups), (RESOURCE, names.resources), (NODE, names.nodes)):
+        for name in sorted(of, key=len, reverse=True):
+            text = re.sub(rf"(?<![\w-]){re.escape(name)}(?![\w-])", f" {sign} ", text, flags=re.IGNORECASE)
+    for part in parts_of(names):
+        text = re.sub(rf"(?<![\w<-]){re.escape(part)}(?![\w>-])", f" {PART} ", text, flags=re.IGNORECASE)
+    text = _CLOCK.sub(f" {CLOCK} ", text.lower().replace("\u2019", "'"))
+    numbers = set(re.findall(r"(?<![\w.])\d+(?![\w.])", commands.every))
+    text = re.sub(r"\b\d+\b", lambda found: f" {VALUE if found[0] in numbers else NUMBER} ", text)
+    settings = settings_of(commands.every)
+    found = [SETTING if word in settings else word for word in _WORD.findall(text)]
+    return [DONE if does(word, commands.led_to) else word for word in found]
+
+
+def features(said: Sequence[str], groups: Mapping[str, str]) -> Iterator[str]:
+    """What speaks for one or the other: up to three words on end, as they are, and as the groups that they are in."""
+    row = ["^", *said, "$"]
+    yield from _on_end(row)
+    for grouped in zip(*(groups[word].split() if word in groups else [word] * SIZES for word in row), strict=True):
+        yield from _on_end(grouped)
+        for (word, group), (next_word, next_group) in pairwise(zip(row, grouped, strict=True)):
+            yield f"{group} {next_word}"
+            yield f"{word} {next_group}"
+
+
+def _on_end(row: Sequence[str]) -> Iterable[str]:
+    for place, word in enumerate(row):
+        yield word
+        yield " ".join(row[place : place + 2])
+        yield " ".join(row[place : place + 3])
+        yield " * ".join(row[place : place + 3 : 2])

@@ -1,0 +1,171 @@
+"""What a ticket has done in words, clause by clause: the first that understands a clause has it."""
+
+from __future__ import annotations
+
+import re
+
+from msgspec.structs import replace
+
+from failsim.commands.arguments import find
+from failsim.history.events import NO_COMMAND
+from failsim.tickets.attachments import FILE
+from failsim.tickets.claims import of_node
+from failsim.tickets.clauses import clauses
+from failsim.tickets.cluster_actions import acted, checkpointed, done, waited
+from failsim.tickets.context import Notes
+from failsim.tickets.current_node import Placing
+from failsim.tickets.entities import Thing, named
+from failsim.tickets.file_copies import carried
+from failsim.tickets.items import Claim, Said
+from failsim.tickets.layout import CODE
+from failsim.tickets.node_mentions import nodes_of
+from failsim.tickets.registry_edits import LEAVES, imported, named_key, without_key
+from failsim.tickets.verbs import instructed
+
+_BELOW = re.compile(r"(?<![\\\w])((?:SOFTWARE|SYSTEM)\\)", re.IGNORECASE)
+NEVER = re.compile(r"\b(?:do not|don't|never|instead of|rather than|was|used to|has been|no longer)\b", re.IGNORECASE)
+_IN_STATE = re.compile(
+    r"(?P<state>\W*(?:once|when|after|as soon as|while|with|now that|since)\b[^,]+),\s*(?P<rest>\w.*)",
+    re.IGNORECASE | re.DOTALL,
+)
+_WHILE = re.compile(
+    r"(?P<rest>.*?\w)\s+(?P<state>(?:once|when|as soon as|while|as long as)\b.*)", re.IGNORECASE | re.DOTALL
+)
+_WHICH = re.compile(r"(?P<rest>.*?\w)(?:\s+\(|,\s+)(?P<state>(?:it|which|that|this)\s.*)", re.IGNORECASE | re.DOTALL)
+_WHERE_IT_RUNS = re.compile(
+    r"(?P<node>[\w-]+)(?:,?\s+|\s*\()where\s+(?P<what>[^,.]+?)\s+(?:runs|lives|sits|is\s+(?:running|online|hosted|active))\b\)?",
+    re.IGNORECASE,
+)
+"""`Log on to DB1, where the role runs`."""
+
+_IN_TURN = re.compile(
+    r"\A\W*(?:after th(?:at|is)|(?:if|once|when) (?:all|everything|that) "
+    r"(?:is|looks|went) (?:well|fine|good|ok|done))\s*(?:,|\Z)",
+    re.IGNORECASE,
+)
+"""What says of a command no more than that it is the next."""
+
+_LEFT_SO = re.compile(r"\A\W*(?:leave|keep)\s", re.IGNORECASE)
+"""`Leave the role online and run ...` counts on that state."""
+
+_TYPE_IT = re.compile(r"\W*(?:(?:only|then|now|next|please|just|finally)\W+)*(?:run|type|execute|enter)\W*", re.I)
+
+
+class Steps:
+    """What was named last: the `role`, the `.reg` `file`, and the key that a checkpoint has `replicated`."""
+
+    def __init__(self, notes: Notes, placing: Placing, file: str) -> None:
+        self.notes, self.page, self.names = notes, notes.page, notes.names
+        self.placing = placing
+        self.role: tuple[Thing, ...] = ()
+        self.file = file
+        self.replicated = ""
+
+    def window(self, at: int, text: str) -> None:
+        """What is done in windows: as a command where it is one, or else told."""
+        before, parts = len(self.notes.out), clauses(text)
+        for part in parts:
+            if not self.placing.place(CODE.sub("", part)):
+                self.clause(at, part)
+        said = self.notes.out[before:]
+        if len(said) == len(parts) > 1 and isinstance(said[0], Said) and all(isinstance(each, Said) for each in said):
+            self.notes.out[before:] = [replace(said[0], clause=text)]  # none of it is understood: it is one sentence
+
+    def clause(self, at: int, text: str) -> None:
+        """One thing that is done, or said."""
+        told = text
+        text = instructed(text, (*self.names.groups, *self.names.resources, *self.names.nodes))
+        told = "" if text == told else told
+        text = self.state(at, text)
+        there = named_key(text) is not None
+        self.notes.editing = there or (self.notes.editing and not LEAVES.search(text))
+        mentioned = FILE.search(text)
+        self.file = self.file if mentioned is None else mentioned[0]
+        file = imported(text, self.file)
+        edits = [file] if file is not None else self.checkpoint(text) or self.notes.editor.edit(text)
+        acts = None
+        if not edits:  # what moves is a role, whatever was named since
+            what, _, how = text.partition(": ")
+            said = what if ">" in how or "click" in how else text
+            acts = acted(said, self.names, self.notes.about) or acted(text, self.names, self.notes.about)
+            acts = acts or acted(text, self.names, self.role)
+        head, comma, rest = text.partition(", ")
+        if acts is None and comma and (acts := acted(head, self.names, self.notes.about)) is not None:
+            self.notes.doubt(at, rest, self.page.behind(at))  # `move it to DB2, DB1 is too slow`
+        if edits:
+            self.notes.where = nodes_of(f"On {text}", self.names) or self.notes.where  # whatever word it begins with
+            for edit in edits:
+                self.notes.take_edit(at, edit)
+        elif self.notes.editor.went:
+            self.placing.place(CODE.sub("", text))
+        elif acts is not None and not done(self.page.behind(at)):  # else the commands below it do it
+            for act in acts:
+                if act.at is not None:
+                    self.notes.out.append(
+                        Claim(at + 1, self.page.step(at), NO_COMMAND, thing=act.at[0], node=act.at[1])
+                    )
+                self.notes.take(at, act.text, self.notes.where if act.here else (), powershell=act.powershell)
+            self.notes.editing = False
+        elif copies := carried(text, self.names.nodes):
+            for copy in copies:
+                self.notes.take(at, copy, ())
+        elif (wait := waited(text)) is not None:
+            self.notes.take(at, wait[0])
+            self.notes.doubt(at, wait[1], self.page.behind(at))
+        elif not self.claim(at, text):
+            self.notes.doubt(at, told or without_key(text), self.page.behind(at))
+        self.notes.about = named(text, self.names) or self.notes.about
+        self.role = tuple(each for each in self.notes.about if each.kind == "Group") or self.role
+
+    def checkpoint(self, text: str) -> list[str]:
+        """What a sentence does to the list of checkpoints: the last that was named is the one to `add again`."""
+        named = named_key(_BELOW.sub(r"HKLM\\\1", text), self.notes.editor.tree)
+        key = self.replicated if named is None else named.key
+        done = checkpointed(without_key(_BELOW.sub(r"HKLM\\\1", text)), self.names, self.notes.about, key)
+        if done is None:
+            return []
+        self.replicated = key
+        return [done]
+
+    def claim(self, at: int, text: str) -> bool:
+        """Take what a sentence says of the cluster; false: it says more than that."""
+        if text.rstrip().endswith(":") and done(self.page.behind(at)):
+            return bool(self.notes.claims(at, text))  # the commands below it bring it about
+        of_nodes, rest = of_node(at + 1, self.page.step(at), text, self.names, self.notes.about)
+        if of_nodes:
+            self.notes.out += of_nodes
+            self.notes.doubt(at, rest, self.page.behind(at))
+            return True
+        parts = re.split(r",|\band that\b", text)
+        found = [self.notes.claims(at, part) for part in parts]
+        if any(found):
+            self.notes.out += [each for part in found for each in part]
+            for part, claims in zip(parts, found, strict=True):
+                if not claims:
+                    self.notes.doubt(at, part, self.page.behind(at))
+        return any(found)
+
+    def state(self, at: int, text: str) -> str:
+        """Take the state in which something is done, `once Spooler is offline, ...`, and answer with the rest."""
+        there = _WHERE_IT_RUNS.search(text)
+        node = "" if there is None else find(there["node"], self.names.nodes)
+        if there is not None and node and (claims := self.notes.claims(at, f"{there['what']} runs on {node}")):
+            self.notes.out += claims
+            return f"{text[: there.end('node')]}{text[there.end() :]}"
+        for pattern in (_IN_STATE, _WHILE, _WHICH):
+            found = pattern.fullmatch(text)
+            if found is None or NEVER.search(found["rest"]):
+                continue
+            claims = self.notes.claims(
+                at, found["state"], named(found["rest"], self.names) if pattern is _WHICH else ()
+            )
+            if claims:  # behind a colon, what stands below brings it about
+                self.notes.out += [] if text.rstrip().endswith(":") and done(self.page.behind(at)) else claims
+                return found["rest"]
+        return text
+
+    def beside(self, at: int, text: str, commands: str) -> None:
+        """What is said beside commands."""
+        text = self.state(at, _IN_TURN.sub("", text))
+        if not (_TYPE_IT.fullmatch(text) or self.claim(at, _LEFT_SO.sub("", text))):
+            self.notes.doubt(at, text, commands)

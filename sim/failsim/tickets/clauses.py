@@ -1,0 +1,61 @@
+"""A sentence in its parts: what is done, or said, one after the other."""
+
+from __future__ import annotations
+
+import re
+
+from failsim.tickets.lexicon import ABBREVIATED, words_of
+from failsim.tickets.verbs import VERBS
+
+_ABBREVIATED = re.compile(rf"\b({'|'.join(map(re.escape, sorted(ABBREVIATED)))})\.(?=\s|\w)", re.IGNORECASE)
+_INITIAL = re.compile(r"(?<![\w.])([A-Z])\.(?=\s[A-Z][a-z])")
+_COUNTED = re.compile(r"\b(no|fig)\.(?=\s*(?:\d|[A-Z]{2}))|_{2,}", re.IGNORECASE)
+_DOTS = re.compile(r"\s?\.{3,}:?\s+(?=\w)")
+"""What leads from a field to what it holds: `Place ..... DB1`."""
+
+
+def whole(text: str) -> str:
+    """A text without the full stops that end no sentence."""
+    text = _DOTS.sub(": ", text)
+    return _COUNTED.sub(r"\1", _INITIAL.sub(r"\1", _ABBREVIATED.sub(r"\1", text)))
+
+
+_CONDITION = re.compile(r"\W*(?:only\s+)?(?:if|in case|unless|should|provided|in the event)\b", re.IGNORECASE)
+_JOINT = re.compile(r"\s*,\s+(?:and\s+then\s+|and\s+|then\s+)?|\s+(?:and\s+then|and|then)\s+|:\s+", re.IGNORECASE)
+_UNFINISHED = re.compile(r"\b(?:if|unless|not|never|don't)\b", re.IGNORECASE)
+_ALSO_BEGIN = words_of("wait right-click repeat do check verify make log rdp sign")
+
+
+def clauses(text: str) -> list[str]:
+    """What a line says one after the other: `drain NODE1`, `reboot it`. What hangs on a condition stays with it."""
+    found: list[str] = []
+    for sentence in re.split(r"(?<=[.!;])\s+|(?<=\?)\s+(?=\w+\s+\w)", text):
+        begin = 0
+        if _CONDITION.match(sentence) is None:
+            for mark in _JOINT.finditer(sentence):
+                if (":" in mark[0]) and not _is_topic(sentence[begin : mark.start()], sentence[mark.end() :]):
+                    continue
+                if _begins(sentence[mark.end() :], joined="," not in mark[0]) and not _UNFINISHED.search(
+                    sentence, begin, mark.start()
+                ):
+                    found.append(sentence[begin : mark.start()])
+                    begin = mark.end()
+        found.append(sentence[begin:])
+    return [part for part in found if re.search(r"\w", part)]
+
+
+def _is_topic(before: str, behind: str) -> bool:
+    """Whether what stands before a colon only says when or of what: `tonight's job: take ...`."""
+    does = any(word in VERBS for word in re.findall(r"[\w-]+", before.lower()))
+    return not does and ">" not in before + behind
+
+
+def _begins(text: str, *, joined: bool) -> bool:
+    """Whether an instruction begins here. `set it to 8080` behind `and` belongs to what was chosen."""
+    word = re.match(r"[\w-]+", text)
+    if word is None or re.match(r"(?:set|change)\s+it\s+to\b|drain\s+(?:\w+\s+)?roles\b", text, re.IGNORECASE):
+        return False
+    if not joined and word[0][0].isupper():
+        return False  # chosen in a menu
+    verb = VERBS.get(word[0].lower())
+    return (verb is not None and verb.form == "base") or word[0].lower() in _ALSO_BEGIN

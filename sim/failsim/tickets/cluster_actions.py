@@ -1,0 +1,312 @@
+"""What a sentence has done to the cluster: "take Spooler offline", "fail over to DB2", "right-click it, Stop Role".
+
+Understood only if nothing else is said: what has a condition, or another time, is no step.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from failsim.commands.arguments import Names
+from failsim.syntax.quoting import quote_powershell
+from failsim.tickets.entities import Thing, Token, tokens
+from failsim.tickets.lexicon import words_of
+from failsim.tickets.verbs import verbs_of
+
+
+class Act(Struct, frozen=True):
+    """A command. `at`: the thing that it restarts there, and the node, if the sentence names one.
+
+    `here`: it is for the machine on which somebody is, and not for the cluster.
+    """
+
+    text: str
+    powershell: bool
+    at: tuple[Thing, str] | None = None
+    here: bool = False
+
+
+BEFORE = (
+    r"\W*(?:(?:then|now|next|first|finally|please|afterwards|after that|and|could you|we|i|will"
+    r"|you (?:must|should|need to|have to)|in\s+[^,]{3,40},)\W+)*"
+)
+"""What a sentence may say before what is to be done."""
+
+_FILLING = (
+    "the a an please then now next first finally also again back and we you i they could can will would should must"
+    " need have role roles group groups resource resources instance clustered cluster node server servers nodes"
+    " kindly done finished completely afterwards after that once more gracefully manually all both one by"
+)
+_FILLS = frozenset(_FILLING.split())
+_ASIDE = re.compile(
+    r"\b(?:so that|so nobody|because|in order to)\b.*|\([^)]*\)"
+    r"|\s+and\s+(?:check|verify|test|confirm)(?:\s+(?:it|that\s+it\s+(?:works|runs|starts|is\s+up)))?\W*\Z"
+    r"|\b(?:in|from|with|using|via)\s+(?:the\s+)?(?:failover\s+)?cluster\s+(?:manager|administrator|console)\b"
+    r"|\b(?:in|under)\s+(?:the\s+)?(?:\w+\s+)?(?:pane|list|tree|roles|resources|context menu|menu)\b"
+    r"|\A\W*(?:[\w-]+\s+){0,2}(?:test|check|step)\s*:"
+    r"|\A\W*(?:failover\s+)?cluster\s+(?:manager|administrator)\s*[:>,-]+",
+    re.IGNORECASE,
+)
+_DRAINS = re.compile(r"\s+(?:and|with)\s+drain(?:ing)?\s+(?:(?:the|its|all)\s+)*roles\b", re.IGNORECASE)
+_TAKE = {"take", "bring", "put", "set", "turn", "switch"}
+_MOVE = {"move", "fail", "failover", "switch", "shift", "relocate", "transfer"}
+_RESTART = {"restart", "reboot", "bounce", "recycle", "cycle"}
+_PAIR = 2
+_GOING = ("", "over", "to", "over to")
+_CLICKS = re.compile(r"\b(?:select|choose|click|pick|on|in|menu|more|actions|ok|yes)\b")
+_MENU = {
+    "take offline": "Stop", "offline": "Stop", "stop": "Stop", "bring online": "Start", "online": "Start",
+    "start": "Start",
+}  # fmt: skip
+
+
+def acted(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Act] | None:
+    """The commands that a sentence comes to; None: it is not understood."""
+    left = re.search(
+        rf"\bfrom\s+(?:node\s+)?({'|'.join(map(re.escape, names.nodes))})\s+(?=(?:over\s+)?to\b)", text, re.I
+    )
+    if left is not None:
+        acts = acted(f"{text[: left.start()]}{text[left.end() :]}", names, about)
+        source = next(name for name in names.nodes if name.lower() == left[1].lower())
+        roles = [each for each in tokens(text, names, about) if isinstance(each, Thing) and each.kind == "Group"]
+        return acts and [replace(each, at=(roles[0], source)) if roles else each for each in acts]
+    found = tokens(_without_asides(_DRAINS.sub(" drain", _chosen(text, names)), names), names, about)
+    if (service_act := _of_windows(text, names)) is not None:
+        return service_act
+    service = "service" in found or "services" in found
+    words = [each for each in found if isinstance(each, Thing) or (each not in _FILLS and re.search(r"\w", each))]
+    words = [each for each in words if each not in ("service", "services")]
+    if words in (["online"], ["offline"]):
+        return (
+            _states("Start" if words == ["online"] else "Stop", [each for each in about if each.kind != "Node"]) or None
+        )
+    if not words or isinstance(words[0], Thing):
+        return None
+    verb = words[0]
+    things = list(dict.fromkeys(each for each in words[1:] if isinstance(each, Thing)))
+    verb, said = _in_short(verb, " ".join(each for each in words[1:] if isinstance(each, str)))
+    if verb in _TAKE and said in ("offline", "online"):
+        things = things or [each for each in about if each.kind != "Node"]
+    only_nodes = {each.kind for each in things} == {"Node"}
+    if only_nodes and (verb == "resume" or (verb == "right-click" and "resume" in said)):
+        return _resumed(text, things)
+    if not things or not plain(words):
+        return None
+    if verb == "right-click" and only_nodes:
+        menu = _CLICKS.sub(" ", said).split()
+        return _nodes(menu[0], things, " ".join(menu[1:]), words, names) if menu else None
+    if verb == "right-click":
+        return _clicked(said, things)
+    if only_nodes:
+        return _nodes(verb, things, said, words, names)
+    goals = [each for each in things if each.kind == "Node"]
+    things = [each for each in things if each.kind != "Node"]
+    verb, said = _in_other_words(verb, said)
+    comes = (verb in _TAKE and said == "online on") or (verb == "start" and said == "on")
+    if comes and len(goals) == 1 and all(each.kind == "Group" for each in things):
+        moves = [Act(f"Move-ClusterGroup -Name {quoted(each.name)} -Node {goals[0].name}", True) for each in things]
+        return [*moves, *(_states("Start", things) or ())]
+    stops = (verb in _TAKE and said in ("offline", "offline on")) or (
+        verb == "stop" and said in ("", "on") and not service
+    )
+    if stops and len(goals) == said.endswith("on"):
+        return _states("Stop", things, goals)
+    if not goals and ((verb in _TAKE and said == "online") or (verb == "start" and not said and not service)):
+        return _states("Start", things)
+    if verb in _RESTART and said in ("", "on") and len(goals) == (said == "on"):
+        return [
+            Act(f"{does}-Cluster{each.kind} -Name {quoted(each.name)}", True, (each, goals[0].name) if goals else None)
+            for each in things
+            for does in ("Stop", "Start")
+        ]
+    if verb in _MOVE and said in _GOING and all(each.kind == "Group" for each in things):
+        goal = f" -Node {goals[0].name}" if goals else ""
+        if "back" in found and not goals and len(names.nodes) > _PAIR:
+            return None  # where it came from
+        if len(goals) == ("to" in said.split()) and (goals or said or verb != "switch"):
+            return [Act(f"Move-ClusterGroup -Name {quoted(each.name)}{goal}", True) for each in things]
+    return None
+
+
+_DO, _DONE = words_of("do perform initiate trigger make give execute"), words_of("restart reboot failover")
+_PARTICLES = {
+    **dict.fromkeys(("down", "off", "out"), "offline"),
+    **dict.fromkeys(("down on", "off on"), "offline on"),
+    **dict.fromkeys(("up", "on"), "online"),
+    "up on": "online on",
+}
+_BRINGS = words_of("take bring shut start turn switch put power get")
+_CARRIES = words_of("get put bring pull push send swing take carry")
+
+
+def _in_short(verb: str, said: str) -> tuple[str, str]:
+    """`Do a restart of ...` as `restart ...`."""
+    first, _, rest = said.partition(" ")
+    return (first, rest.removeprefix("of").strip()) if verb in _DO and first in _DONE else (verb, said)
+
+
+def _in_other_words(verb: str, said: str) -> tuple[str, str]:
+    """What is done to a role or a resource, in one way of several: `shut it down` takes it offline."""
+    if verb in _CARRIES and said in ("to", "over to", "on", "over on"):
+        return "move", "to"
+    if verb in _BRINGS and said in _PARTICLES:
+        return ("take" if "off" in _PARTICLES[said] else "bring"), _PARTICLES[said]
+    return ("stop" if verb == "halt" else verb), said
+
+
+def _without_asides(text: str, names: Names) -> str:
+    """The sentence without what stands in brackets, but for those of a name, as in `SQL Server (CRM)`."""
+    bracketed = [re.escape(name) for name in (*names.groups, *names.resources) if "(" in name]
+    either = re.compile("|".join([*bracketed, rf"(?P<aside>{_ASIDE.pattern})"]), re.IGNORECASE)
+    return either.sub(lambda found: " " if found["aside"] else found[0], text)
+
+
+def _of_windows(text: str, names: Names) -> list[Act] | None:
+    """What is done to a service by the name that only Windows knows it by: the cluster is not asked."""
+    words = [word.lower() for word in re.findall(r"[\w$.-]*[\w$]", text)]
+    service = next((each for each in names.services if each.lower() in words and each not in names.resources), None)
+    does = [verb.base for place, verb in verbs_of(words) if verb.form == "base"]
+    if service is None or len(does) != 1 or does[0] not in ("stop", "start", "restart") or not plain(words):
+        return None
+    return [Act(f"{does[0].title()}-Service -Name {quoted(service)}", True, here=True)]
+
+
+def _chosen(text: str, names: Names) -> str:
+    """`Roles > Print Group > Stop Role`: what is chosen in the menu of the last thing that is no node."""
+    parts = re.split(r"\s*(?:>|\u2192|->|\u00bb)\s*", text)
+    if "right-click" in text.lower():
+        return ", ".join(parts)
+    for place in range(len(parts) - 2, -1, -1):
+        if any(isinstance(each, Thing) and each.kind != "Node" for each in tokens(parts[place], names)):
+            return f"right-click {', '.join(parts[place:])}"
+    return text
+
+
+def _clicked(said: str, things: Sequence[Thing]) -> list[Act] | None:
+    """What is chosen in the menu of a role or a resource."""
+    menu = " ".join(_CLICKS.sub(" ", said).split())
+    nodes = [each.name for each in things if each.kind == "Node"]
+    things = [each for each in things if each.kind != "Node"]
+    if menu in _MENU and not nodes:
+        return _states(_MENU[menu], things)
+    if menu in ("move", "move best possible") and len(nodes) < 2 and all(each.kind == "Group" for each in things):
+        goal = f" -Node {nodes[0]}" if nodes else ""
+        return [Act(f"Move-ClusterGroup -Name {quoted(each.name)}{goal}", True) for each in things]
+    return None
+
+
+def plain(words: Iterable[Token]) -> bool:
+    """Whether nothing is said of a condition, another time or the contrary."""
+    return _NOT_NOW.isdisjoint(words)
+
+
+_NOT_NOW = words_of("""
+    not never later if when unless before care otherwise else except maybe tomorrow tonight weekend week month
+    someday
+""")
+
+
+def _states(does: str, things: Iterable[Thing], on: Sequence[Thing] = ()) -> list[Act] | None:
+    """Start or stop things. `on`: the node where they are, if the sentence says it."""
+    things = list(things)
+    if any(each.kind == "Node" for each in things):
+        return None
+    return [
+        Act(f"{does}-Cluster{each.kind} -Name {quoted(each.name)}", True, (each, on[0].name) if on else None)
+        for each in things
+    ]
+
+
+def _resumed(text: str, nodes: Sequence[Thing]) -> list[Act]:
+    """A node takes part again; what has left it comes back if the sentence says so."""
+    back = re.search(r"(\bnot\b.*|\bwithout\b.*)?\bfail(?:ing)?\s*(?:\w+\s+){0,2}back\b", text, re.IGNORECASE)
+    how = "" if back is None else " -Failback NoFailback" if back[1] else " -Failback Immediate"
+    return [Act(f"Resume-ClusterNode -Name {each.name}{how}", True) for each in nodes]
+
+
+def _nodes(verb: str, things: Sequence[Thing], said: str, words: Sequence[Token], names: Names) -> list[Act] | None:
+    """What is done to nodes; `fail over to DB2` moves the one role there is."""
+    nodes = [each.name for each in things]
+    if verb in _MOVE and said in ("to", "over to") and len(nodes) == 1 and len(names.groups) == 1:
+        return [Act(f"Move-ClusterGroup -Name {quoted(names.groups[0])} -Node {nodes[0]}", True)]
+    if (verb, said) in (("drain", ""), ("pause", "drain"), ("pause", ", drain")):
+        return [Act(f"Suspend-ClusterNode -Name {each} -Drain", True) for each in nodes]
+    if verb in _RESTART and not said:
+        return [Act(f"shutdown /r /m \\\\{each}", False) for each in nodes]
+    if (verb, said) in (("shut", "down"), ("shutdown", ""), ("power", "off")):
+        return [Act(f"shutdown /s /t 0 /m \\\\{each}", False) for each in nodes]
+    if (verb, said) in (("start", ""), ("boot", ""), ("power", "on"), ("turn", "on")):
+        return [Act(f"Start-ClusterNode -Name {each}", True) for each in nodes]
+    return None
+
+
+def checkpointed(text: str, names: Names, about: Sequence[Thing], key: str) -> str | None:
+    """What a sentence does to the keys that are replicated for a resource. `key`: the one it is about."""
+    words = tokens(text, names, about)
+    if _CHECKPOINTS.isdisjoint(words) and not (
+        {"it", "them"} & set(re.findall(r"\w+", text.lower())) and key and "again" in words
+    ):
+        return None
+    resource = next(
+        (each.name for each in (*words, *about) if isinstance(each, Thing) and each.kind == "Resource"), None
+    )
+    does = {verb.base for place, verb in verbs_of(words) if verb.form == "base"}
+    if resource is None or not plain(words) or len(does) != 1:
+        return None
+    if does <= _REGISTERS and key:
+        return f"Add-ClusterCheckpoint -ResourceName {quoted(resource)} -RegistryCheckpoint {quoted(key)}"
+    if does <= _FORGETS:
+        which = f" -CheckpointName {quoted(key)}" if key else ""
+        return f"Remove-ClusterCheckpoint -ResourceName {quoted(resource)}{which} -Force"
+    return None
+
+
+_CHECKPOINTS = words_of("checkpoint checkpoints replication")
+_REGISTERS, _FORGETS = words_of("add create register"), words_of("remove delete clear")
+
+
+_ACTS = re.compile(
+    r"/off|/on|/move|/fail|/pause|/resume|\b(?:stop|start|shutdown)\b|\.(?:Stop|Start)\("
+    r"|\b(?:Stop|Start|Move|Suspend|Resume|Restart)-(?:Cluster|Service|Computer)",
+    re.IGNORECASE,
+)
+
+
+def done(commands: str) -> bool:
+    """Whether commands start, stop or move something."""
+    return _ACTS.search(commands) is not None
+
+
+def repeated(acts: Sequence[Act], below: str) -> bool:
+    """Whether what stands below does all of that as well."""
+    return all(re.search(_SAYS.get(act.text.partition("-")[0], r"\Z"), below, re.IGNORECASE) for act in acts)
+
+
+_SAYS = {"Stop": r"\bstop|/off|\boffline\b", "Start": r"\bstart|/on|\bonline\b", "Move": r"\bmove|/move|\bfail"}
+
+
+def waited(text: str) -> tuple[str, str] | None:
+    """How long a sentence waits, as a command, and what else it says."""
+    found = _WAITS.match(text)
+    if found is None:
+        return None
+    seconds = (_COUNTS.get(found[1].lower()) or int(found[1])) * _SECONDS[found[2].lower()]
+    return f"timeout /t {seconds}", text[found.end() :]
+
+
+_SECONDS = {"s": 1, "m": 60, "h": 3600}
+_COUNTS = {"a": 1, "an": 1, "one": 1, "two": 2, "three": 3, "four": 4, "five": 5, "ten": 10, "twenty": 20, "thirty": 30}
+_WAITS = re.compile(
+    rf"{BEFORE}(?:wait|give\s+it)\s+(?:for\s+)?(?:about\s+)?(\d+|(?:{'|'.join(_COUNTS)})\b)\s*"
+    r"(s|m|h)(?:ec(?:ond)?|in(?:ute)?|(?:ou)?r)?s?\b",
+    re.IGNORECASE | re.ASCII,
+)
+
+
+def quoted(text: str) -> str:
+    """A text as PowerShell has it; a number stays one."""
+    return text if re.fullmatch(r"\d+|0x[0-9a-fA-F]+", text) else quote_powershell(text, verbatim=True)

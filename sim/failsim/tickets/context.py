@@ -1,0 +1,281 @@
+"""What whoever reads a ticket has found so far, and keeps in mind from line to line."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from itertools import dropwhile, islice, takewhile
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from failsim.commands.arguments import Names
+from failsim.history.events import NO_COMMAND
+from failsim.registry import KeyTree
+from failsim.tickets.claims import claimed
+from failsim.tickets.cluster_actions import done
+from failsim.tickets.command_text import does
+from failsim.tickets.commentary import is_caption, is_commentary, is_formal
+from failsim.tickets.entities import Thing
+from failsim.tickets.failed_output import is_success
+from failsim.tickets.items import Claim, Guess, Instruction, Left, Said, changing
+from failsim.tickets.layout import Page
+from failsim.tickets.missed_changes import Overlooked, leftovers
+from failsim.tickets.node_mentions import ANY, OUTSIDE, OWNER, by_role, nodes_of, only_says_where
+from failsim.tickets.registry_edits import Editor
+
+_SHOWS = re.compile(r"(?<=\S)\s+(?:->|=>|<--|\u2192)\s[^\"']*\Z")
+"""What a plan expects behind a command: `reg query ... -> 104`."""
+
+EDITS = re.compile(
+    r"(?!\s*(?:#|::|@?(?:rem|echo)\b))(?:(?!\b(?:Invoke-Command|icm|psexec|winrs|ssh|wmic)\b).)*?(?<![\w-])"
+    r"(?:reg(?:\.exe)?\"?\s+(?:add|delete|import|restore|copy)\s++(?![\"']?\\\\)|regedit(?:\.exe)?\s+[-/]s\s"
+    r"|(?:Set|New|Remove|Rename|Clear)-Item|(?:sp|rp|ni|ri)\s.*HKLM:|Registry\]::SetValue)",
+    re.IGNORECASE,
+)
+"""What edits the registry of the machine where it is typed, also behind a pipe, a condition or `cmd /c`."""
+
+_WHERE = {
+    ANY: "the ticket does not say which node this command runs on",
+    OUTSIDE: "this command runs on a computer that is not a node of this cluster",
+}
+_PLACEHOLDER = re.compile(r"\{\{[^{}]*\}\}|(?<=[\\\s\"=])<[A-Za-z][\w -]*>|\[(?:YOUR|INSERT)[^\]]*\]")
+"""What somebody has to replace before it can be typed."""
+
+_SETS = re.compile(r"\W*[A-Z]\w+\s*[:=]\s*\S+\s*")
+"""`Port: 8080`, said to somebody who has the key before him."""
+
+_HAS_DATA = re.compile(r"\s[A-Z]\w+\s+is\s+\d")
+
+_NUMBER = re.compile(
+    r" -Value '?(0*[1-9a-f][\da-f]+|[a-f]|\d[\da-f]*h|hex|hexadecimal)'?(?= -Type [DQ]Word\Z|\Z)", re.IGNORECASE
+)
+"""Data whose meaning depends on the base."""
+
+_HEXADECIMAL = re.compile(r"(?<!=)\b(?:hex|hexadecimal|base[ -]16)\b", re.IGNORECASE)
+
+OTHER_CASE = "[contingency step: skipped]"
+"""What stands behind the heading, the condition and the commands of a plan for a failure."""
+
+UNSURE = "it is unclear whether this command is meant to be run"
+
+
+class Reading(NamedTuple):
+    """What is typed or told, in order, and what is taken for talk.
+
+    `apart`: the lines, from 1, that a terminal has shown or that are for another case.
+    `guesses`: what only the classifier ignores, except captions, each with the number of steps before it.
+    `guessed`: the classifier ignores anything, captions included. `overlooked`: other lines that are unresolved.
+    """
+
+    steps: list[Instruction | Left]
+    talk: list[Said]
+    apart: frozenset[int]
+    guesses: tuple[tuple[int, Guess], ...] = ()
+    guessed: bool = False
+    overlooked: tuple[Overlooked, ...] = ()
+
+
+class Notes:
+    """`where`: the nodes named last; `editor`: what is done in regedit, and whether somebody is `editing` there.
+
+    `about`: what was named last; `not_run`: in which plan for a failure the line `at` is; `given`: its conditions.
+    `talk`: what is so by its place. `plan`: the lines that are for a failure beyond doubt, while `not_run`.
+    `apart`: the lines, from 1, that a terminal has shown; `spared`: those that are for another case.
+    `heard`: the commands from `at` on that were taken, or excused.
+    """
+
+    def __init__(self, page: Page, names: Names, tree: KeyTree) -> None:
+        self.page = page
+        self.names = names
+        self.at = 0
+        self.where: tuple[str, ...] = ()
+        self.editor = Editor(tree)
+        self.editing = False
+        self.about: tuple[Thing, ...] = ()
+        self.not_run: str | None = None
+        self.given: tuple[Claim, ...] = ()
+        self.out: list[Instruction | Left] = []
+        self.talk: list[Said] = []
+        self.apart: set[int] = set()
+        self.spared: set[int] = set()
+        self.plan = range(0)
+        self.heard = Counter[str]()
+
+    def account(self, after: int, first: int) -> None:
+        """Name each command from `at` up to this line that nobody took. `first`: what `out` has of these lines.
+
+        Every line comes by here, so no rule of reading can drop a command that changes something.
+        """
+        told = any(type(each) is Left and each.line == self.at + 1 for each in self.out[first:])
+        for at in () if told else range(self.at, after):
+            there = Counter(changing(self.page.at(at)))
+            if there - self.heard:
+                if self.not_run is not None and at in self.plan:
+                    self.aside(at, f"{self.page.step(at)} {OTHER_CASE}")
+                else:
+                    self.out.append(Left(at + 1, self.page.step(at), UNSURE))
+            self.heard -= there
+        self.heard.clear()
+        if self.not_run is not None:
+            self.spared.update(range(self.at + 1, min(after, len(self.page)) + 1))  # a fence may never close
+
+    def hear(self, text: str) -> None:
+        """Take the commands in a text as dealt with."""
+        self.heard.update(changing(text))
+
+    def spare(self, at: int, text: str) -> None:
+        """List what is for the case that something fails."""
+        self.hear(text)
+        self.aside(at, f"{text} {OTHER_CASE}")
+
+    def take(self, at: int, text: str, nodes: tuple[str, ...] | None = None, *, powershell: bool | None = None) -> None:
+        """Take an instruction, unless it is for the case that something fails."""
+        text = _SHOWS.sub("", text)
+        blank = _PLACEHOLDER.search(text)
+        if self.not_run is None:
+            self.hear(text)
+        if self.not_run is None and blank is not None:
+            self.out.append(
+                Left(
+                    at + 1,
+                    text.strip(),
+                    f"the placeholder {blank[0]} has no value; replace it with the real value",
+                    self.given,
+                )
+            )
+        elif self.not_run is None and text.strip():
+            where = self.where if nodes is None else nodes
+            if where in ((ANY,), (OUTSIDE,)) and EDITS.match(text):
+                self.leave(at, _WHERE[where[0]])
+                if where == (OUTSIDE,):
+                    return
+            elif EDITS.match(text) and not set(where) <= set(self.names.nodes) and self.has_moved(at):
+                self.leave(
+                    at,
+                    "it is unclear which node this runs on, because the role moved after the ticket named the "
+                    "active or passive node",
+                )
+            self.out.append(Instruction(at + 1, text.rstrip(), where, powershell, self.given))
+
+    def take_edit(self, at: int, command: str) -> None:
+        """Take an edit that is described in words, unless its number may be hexadecimal."""
+        number = _NUMBER.search(command)
+        if number is not None and self.not_run is None and _may_be_hexadecimal(number[1], self.page, at):
+            self.leave(at, "the number may be hexadecimal; write 0x before it or (decimal) after it")
+        else:
+            self.take(at, command, powershell=True)
+
+    def has_moved(self, at: int) -> bool:
+        """Whether a role has moved since a node was last called the active or the passive one."""
+        moves = [each.line for each in self.out if isinstance(each, Instruction) and does("move", each.text)]
+        return moves != [] and not any(map(by_role, self.page.lines[moves[-1] - 1 : at + 1]))
+
+    def leave(self, at: int, why: str) -> None:
+        """Name a line that is not run."""
+        self.out.append(Left(at + 1, self.page.step(at), why, self.given))
+
+    def aside(self, at: int, text: str) -> None:
+        """Take what is talk by where it stands."""
+        self.talk.append(Said(at + 1, self.page.step(at), NO_COMMAND, clause=text))
+
+    def doubt(self, at: int, text: str, behind: str) -> None:
+        """Take what is not run, which may be talk."""
+        if self.editing and _SETS.fullmatch(text):
+            self.leave(at, "it is unclear whether this line sets the value or only describes it")
+        elif re.search(r"\w", text) and not only_says_where(text, self.names):
+            self.out.append(
+                Said(
+                    at + 1,
+                    self.page.step(at),
+                    NO_COMMAND,
+                    self.given,
+                    clause=text,
+                    behind=behind,
+                    title=self.page.is_title(at),
+                    places=self.places(text),
+                    value=self.editing and self.names_a_value(text),
+                )
+            )
+
+    def names_a_value(self, text: str) -> bool:
+        """Whether a text names a value of the key that is open in regedit, or gives data for one."""
+        return any(map(self.editor.knows, re.findall(r"\b[A-Z]\w+", text))) or _HAS_DATA.search(text) is not None
+
+    def places(self, text: str) -> tuple[tuple[str, ...], ...]:
+        """The nodes on which the ticket has an edit made at this point, and those that a sentence names itself."""
+        last = next((each.nodes for each in reversed(self.out) if isinstance(each, Instruction)), ())
+        here = self.where or last
+        if here and here[0].startswith(OWNER) and self.has_moved(self.at):
+            here = (ANY,)
+        named = () if self.page.is_first(self.at) else nodes_of(f"On {text}", self.names)
+        return tuple(each for each in (here, () if named == (ANY,) else named) if each not in ((), (OUTSIDE,)))
+
+    def claims(self, at: int, text: str, about: tuple[Thing, ...] = ()) -> list[Claim]:
+        """What a text says is so."""
+        return claimed(at + 1, self.page.step(at), text, self.names, about or self.about)
+
+    def settled(self) -> Reading:
+        """All instructions, and of what was said once for a line what is more than talk."""
+        told = {each.line for each in self.out if type(each) is Left}
+        every, talk = self.every, list(self.talk)
+        steps: list[Instruction | Left] = []
+        guesses: list[tuple[int, Guess]] = []
+        guessed = False
+        typed = {each.line for each in self.out if isinstance(each, Instruction)}
+        for place, each in enumerate(self.out):
+            if not isinstance(each, Said):
+                steps.append(each)
+            elif is_commentary(
+                each, self.names, every, step=each.line not in typed and self.page.is_marked(each.line - 1)
+            ):
+                talk.append(each)
+                if not (is_success(self.page.at(each.line - 1)) or is_formal(each, self.page, self.names, every)):
+                    guessed = True
+                    if not is_caption(each, self.page, self.commands_of(each, place)):
+                        guesses.append((len(steps), Guess(each.line, each.text, each.places)))
+            elif each.line not in told:
+                told.add(each.line)
+                said = each.clause.strip()
+                of = "" if each.text.strip(" .") == said.strip(" .") else f"'{said}': "
+                steps.append(replace(each, why=f"{of}{each.why}"))
+        if not changing(every):  # there is nothing to back out of
+            spared = [each for each in talk if each.clause.endswith(OTHER_CASE) and changing(each.clause)]
+            steps += [Left(each.line, each.text, UNSURE) for each in spared]
+            talk = [each for each in talk if each not in spared]
+        overlooked = leftovers(self.page, self.names, steps, talk, self.spared)
+        told |= {each.line for each in overlooked}
+        talk = sorted(
+            (each for each in talk if each.line not in {one.line for one in overlooked}), key=lambda each: each.line
+        )
+        guesses = [(place, each) for place, each in guesses if each.line not in told | self.spared]
+        return Reading(steps, talk, frozenset(self.apart | self.spared), tuple(guesses), guessed, tuple(overlooked))
+
+    def commands_of(self, said: Said, place: int) -> list[Instruction]:
+        """The commands that a clause at this place in `out` could be the caption of: those beside it, or the next."""
+        last = next((each for each in reversed(self.out[:place]) if isinstance(each, Instruction)), None)
+        if last is not None and last.line == said.line and last.text in said.behind:
+            return [last]
+        later = dropwhile(lambda each: not isinstance(each, Instruction), islice(self.out, place + 1, None))
+        run = takewhile(lambda each: not isinstance(each, Said), later)
+        return [each for each in run if isinstance(each, Instruction)]
+
+    @property
+    def every(self) -> str:
+        """All commands, a line each."""
+        return "\n".join(each.text for each in self.out if isinstance(each, Instruction))
+
+
+def _may_be_hexadecimal(number: str, page: Page, at: int) -> bool:
+    """Whether the ticket speaks of hexadecimal numbers, and this line does not say that this one is decimal."""
+    line = page.at(at)
+    if not number.isdecimal():
+        return number.lower().endswith("h") or _HEXADECIMAL.search(line) is not None
+    beside = re.search(rf"\b{number}\W+(?:in\s+)?dec(?:imal)?\b(?!\W*\d)|(?<!\d\s)\bdecimal:?\s+{number}\b", line, re.I)
+    only = re.search(r"(?<!not )\bdecimal\b", line, re.IGNORECASE) and not _HEXADECIMAL.search(line)
+    return _HEXADECIMAL.search(page.text) is not None and not (beside or only or f"({number})" in line)
+
+
+def changes(command: str) -> bool:
+    """Whether a command does something to a registry or to the cluster."""
+    return done(command) or EDITS.match(command) is not None

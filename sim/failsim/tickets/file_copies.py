@@ -1,0 +1,41 @@
+r"""What a sentence has copied to other machines: "copy the file to NODE2", "put C:\Temp\port.reg on both nodes"."""
+
+from __future__ import annotations
+
+import re
+
+from failsim.tickets.cluster_actions import BEFORE
+
+_CARRIES = re.compile(
+    rf"{BEFORE}(?P<verb>copy|transfer|distribute|place|put|send|upload|push|drop)\s+(?P<what>.+?)"
+    r"\s+(?:over\s+)?(?:to|on|onto)\s+(?P<where>.+)",
+    re.IGNORECASE | re.DOTALL,
+)
+_FILE = re.compile(
+    r"\b(?:files?|exports?|backups?|folders?|director(?:y|ies))\b|\.(?:reg|hiv|dat|xml|txt|csv)\b",
+    re.IGNORECASE,
+)
+_IT = re.compile(r"copy (?:it|them|both|all)\b", re.IGNORECASE)
+"""What is put or sent somewhere may be a role; what is copied is none."""
+
+_OTHERS = re.compile(
+    r"\b(?:other|both|all|every|each|second|passive|remaining)\b.*\b(?:nodes?|servers?)\b", re.IGNORECASE
+)
+
+
+_PATH = re.compile(r"(?:[A-Z]:|\\\\)[^\s\"`,;]+", re.IGNORECASE)
+
+
+def carried(text: str, nodes: tuple[str, ...]) -> list[str]:
+    """The commands that copy what lies on the other nodes there; none: the sentence says something else."""
+    found = _CARRIES.fullmatch(text.strip(" .;`"))
+    if found is None or (_FILE.search(found["what"]) is None and not _IT.match(f"{found['verb']} {found['what']}")):
+        return []
+    where = found["where"]
+    there = [node for node in nodes if re.search(rf"(?<!\w){re.escape(node)}(?!\w)", where, re.IGNORECASE)]
+    if not there and _OTHERS.search(where):
+        there = list(nodes)
+    if not there and (share := _PATH.search(where)) is not None:
+        one = _PATH.search(found["what"])
+        return [f'copy "{one[0]}" "{share[0]}"'] if one is not None else [f"rem {text}"]
+    return [rf"robocopy \\{one}\c$ \\{other}\c$" for other in there for one in nodes if one != other]

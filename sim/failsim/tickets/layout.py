@@ -1,0 +1,302 @@
+"""A text by its lines: what each is by its signs and its place, before anybody asks what it says."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from functools import cached_property, lru_cache
+
+from failsim.commands.hints import PROMPT
+from failsim.tickets.failed_output import unrecognized
+from failsim.tickets.items import COMMAND, begins, changing, typed
+from failsim.tickets.markup import FENCE, MARK, cells_of, level, lines_of, overlong
+from failsim.tickets.misspelled_commands import resemblance
+from failsim.tickets.outline import Block, outline, within
+from failsim.tickets.registry_edits import Editor
+from failsim.tickets.terminal_output import echoes, tells
+from failsim.tickets.verbs import instructed
+
+CODE = re.compile(r"`([^`\n]+)`")
+RESTARTS = re.compile(r"\s*(?:shutdown(?:\.exe)?\s+[-/]|(?:Restart|Stop)-Computer\b)", re.IGNORECASE)
+"""What line by line is no command of the cluster; each line for itself has a shell that knows it."""
+
+_HOLDS = re.compile(r"\s*[A-Z][\w -]{1,24}?(?::\s+|\s{2,})\S")
+"""A field of a form with what it holds."""
+
+_WRAPS = re.compile(r".{60,}[^\s.:;!?]")
+_GOES_ON = re.compile(r"\s*(?!\w{1,3}[.)]\s)[a-z(]")
+"""A line as a mailer fills it, and how the next one begins."""
+
+_OPEN = re.compile(
+    r".{40,}\b(?:a|an|and|are|as|at|be|by|called|for|from|has|have|if|in|into|is|key|me|my|named|of|on|or|our|than|that|the|then"
+    r"|this|to|under|value|when|which|will|with|you|your)\s*",
+    re.IGNORECASE,
+)
+"""A line that ends in the middle of a sentence, whatever comes behind it."""
+
+_LEADS_IN = re.compile(r"\b(?:type|run|execute|enter|issue|use|with|prompt|command)\b[^.]*\s\W?\Z", re.IGNORECASE)
+_ANSWER = 2
+"""Words that a command answers with at most on a line below it that is no table."""
+_PLACE = 4
+"""Words that a text has at most which says where: `FIN01, FIN02`, `the active node`."""
+
+
+class Page:
+    """The lines are counted from 0."""
+
+    def __init__(self, text: str) -> None:
+        self.text = text
+        self.lines = lines_of(text)
+        self.overlong = overlong(text)
+        self._led_to: dict[int, str] = {}
+
+    def __len__(self) -> int:
+        return len(self.lines)
+
+    @cached_property
+    def is_prose(self) -> bool:
+        """Whether the text must be read as a ticket, because reading it line by line would drop something."""
+        if self.overlong:
+            return True
+        return self._has_sentences or (any(map(PROMPT.match, self.lines)) and bool(self.unrecognized))
+
+    @cached_property
+    def unrecognized(self) -> list[int]:
+        """The lines of pasted output after a changing command that are not known to mean success."""
+        pasted = any(map(PROMPT.match, self.lines))
+        return list(unrecognized(self.lines, transcript=pasted and not self._has_sentences))
+
+    @cached_property
+    def _has_sentences(self) -> bool:
+        """Whether there are sentences around commands, steps or fences; what a terminal shows is none."""
+        lines = self.lines
+        pasted, has_command = any(map(PROMPT.match, lines)), any(map(begins, lines))
+        if (pasted and _THERE.search(self.text)) or any(map(RESTARTS.match, lines)):
+            return True
+        if (not has_command and _edits(lines)) or (pasted and _speaks_first(lines)):
+            return True
+        if pasted and (any(map(_TELLS.fullmatch, lines)) or tells(lines)):
+            return True
+        return any(_is_said(line, pasted=pasted, has_command=has_command) for line in lines)
+
+    def at(self, line: int) -> str:
+        """A line without the blanks around it; empty where there is none."""
+        return self.lines[line].strip() if 0 <= line < len(self.lines) else ""
+
+    def step(self, at: int) -> str:
+        """A line without its number."""
+        mark = MARK.match(self.lines[at])
+        return self.lines[at][mark.end() if mark is not None else 0 :].strip()
+
+    def is_marked(self, at: int) -> bool:
+        return MARK.match(self.lines[at]) is not None
+
+    def is_code(self, at: int) -> bool:
+        """Whether a line is a command, or the fence around some."""
+        return _typed_at(self.at(at)) is not None or FENCE.match(self.at(at)) is not None
+
+    def clock(self, at: int) -> int | None:
+        """The time of day before a step, in minutes."""
+        found = re.match(r"\W*(?:at\s+)?([01]?\d|2[0-3]):([0-5]\d)\b", self.lines[at], re.IGNORECASE)
+        return None if found is None else int(found[1]) * 60 + int(found[2])
+
+    def number(self, line: int) -> int:
+        """The number of the step in which a line stands; 0: in none."""
+        for text in reversed(self.lines[:line]):
+            found = re.match(r"\s*(?:step\s+)?(\d{1,3})[.):]\s", text, re.IGNORECASE)
+            if found is not None:
+                return int(found[1])
+        return 0
+
+    def is_in_a_form(self, at: int) -> bool:
+        """Whether a line is a field with what it holds, above another one."""
+        below = next((line for line in self.lines[at + 1 :] if line.strip()), "")
+        return _HOLDS.match(self.lines[at]) is not None and _HOLDS.match(below) is not None
+
+    def is_marked_heading(self, at: int) -> bool:
+        """Whether signs make a line a heading: `## ...`, a line of dashes below it."""
+        return level(self.lines, at) > 0
+
+    def is_heading(self, at: int) -> bool:
+        """Whether a line begins another part of the text."""
+        line, behind = self.at(at), self.at(at + 1)
+        short = line[:1].isupper() and len(line.split()) < 9 and not line.endswith(".")
+        return self.is_marked_heading(at) or (short and not self.at(at - 1) and (not behind or line.endswith(":")))
+
+    def is_first(self, at: int) -> bool:
+        return not any(line.strip() for line in self.lines[:at])
+
+    def is_title(self, at: int) -> bool:
+        """Whether a line is a heading, or the first of the text with nothing below it."""
+        said, first = self.at(at), self.is_first(at)
+        alone = first and any(map(str.strip, self.lines[at + 1 :])) and not self.at(at + 1) and not self.is_marked(at)
+        return self.is_marked_heading(at) or (alone and not said.endswith((".", ",")))
+
+    def begins_a_part(self, at: int) -> bool:
+        """Whether signs make a line a step or a heading."""
+        return self.is_marked(at) or level(self.lines, at) > 0
+
+    def fence_end(self, at: int, sign: str) -> int:
+        """The line that closes a block of code, or the one behind the last."""
+        lines = range(at + 1, len(self))
+        return next((end for end in lines if self.lines[end].lstrip("> \t").startswith(sign)), len(self))
+
+    def is_answer(self, at: int) -> bool:
+        """Whether a line is what the command right above it has printed: a word or two."""
+        return PROMPT.match(self.lines[at - 1] if at else "") is not None and len(self.lines[at].split()) <= _ANSWER
+
+    def paragraph(self, at: int, text: str) -> tuple[str, int]:
+        """A sentence that begins so with the lines in which it goes on, and the line behind it."""
+        after = at + 1
+        while after < len(self) and self._goes_on(after):
+            text = f"{text} {self.at(after)}"
+            after += 1
+        return text, after
+
+    def _goes_on(self, at: int) -> bool:
+        """Whether a line begins in the middle of a sentence."""
+        line, above = self.lines[at], self.lines[at - 1]
+        if not line.strip() or self.is_marked(at) or typed(line):
+            return False
+        return _OPEN.fullmatch(above) is not None or (
+            _WRAPS.fullmatch(above) is not None and _GOES_ON.match(line) is not None
+        )
+
+    @cached_property
+    def outline(self) -> Block:
+        return outline(self.lines, prose=True)
+
+    def end_of(self, at: int) -> int:
+        """The line behind all that belongs to what begins in a line: a section, a step, what a sentence leads to."""
+        parts = within(self.outline, at)
+        return next((part.after for part in parts if part.first == at), parts[-1].after if parts else at + 1)
+
+    def introduces(self, first: int, at: int) -> bool:
+        """Whether a line belongs to what another has introduced."""
+        return at < self.end_of(first)
+
+    def behind(self, at: int) -> str:
+        """The commands that a line introduces: those before the next step."""
+        first = self._ahead[at + 1]
+        if first not in self._led_to:
+            self._led_to[first] = "\n".join(self._commands_from(first))
+        return self._led_to[first]
+
+    @cached_property
+    def _ahead(self) -> list[int]:
+        """For each line the next, from itself, that is a command or a step."""
+        found = [len(self)] * (len(self) + 2)
+        for at in reversed(range(len(self))):
+            line = self.lines[at]
+            is_step = self.is_marked(at) and bool(line.strip()) and not FENCE.match(line) and not typed(line)
+            found[at] = at if is_step or _typed_at(line) is not None else found[at + 1]
+        return found
+
+    def _commands_from(self, first: int) -> Iterator[str]:
+        """The commands from this line on, up to the next sentence."""
+        for line in self.lines[first:]:
+            command = _typed_at(line)
+            if command is not None:
+                yield command
+            elif line.strip() and not FENCE.match(line) and not typed(line):
+                return
+
+
+@lru_cache(16)
+def page_of(text: str) -> Page:
+    """Whoever reads a text, or changes it, has the same before him."""
+    return Page(text)
+
+
+def _typed_at(line: str) -> str | None:
+    """The command that a line is, without its prompt."""
+    prompt = PROMPT.match(line)
+    command = line[prompt.end() :] if prompt is not None else line
+    return command if begins(command) else None
+
+
+def spoken(text: str) -> list[str]:
+    """`Type: reg add ...`, `run "net stop x"`."""
+    for found in COMMAND.finditer(text):
+        before = text[: found.start()]
+        if found[0].lower().startswith("cluster ") and "/" not in text[found.start() :]:
+            continue  # `on the active cluster node with ...`
+        if _LEADS_IN.search(before) or before.rstrip().endswith(":") or _only_where(before):
+            rest = text[found.start() :].rstrip(" .")
+            return [rest.rstrip("\"'\u201d") if before[-1:] in ('"', "'", "\u201c") else rest]
+    return []
+
+
+def _only_where(before: str) -> bool:
+    """Whether what stands before a command says no more than where it is typed: `On DB1 (console) reg add ...`."""
+    words = re.findall(r"[\w'-]+", re.sub(r"\([^)]*\)", " ", before).lower())
+    return len(words) <= _PLACE and words[:1] in (["on"], ["at"], ["from"])
+
+
+# --- whether a text is one that people read
+
+_NAMED = re.compile(
+    rf"\s*(?:[A-Za-z][\w-]+[>#]|\[[A-Za-z][\w-]+\])\s*(?={COMMAND.pattern})"
+    rf"|\s*(?={COMMAND.pattern}).*\s\((?:on\s+)?[A-Za-z][\w-]*\d[\w-]*\)\s*\Z"
+    rf"|\s*(?={COMMAND.pattern}).*\s(?:\#|&\s*rem)\s+(?:run\s+)?on\s+[A-Za-z][\w-]*\d[\w-]*\s*\Z",
+    COMMAND.flags,
+)
+"""A command with a name beside it: `DB2> reg add ...`, `[DB2] reg add ...`, `reg add ... (DB2)`, `# on DB2`."""
+
+_SPEAKS = re.compile(r"\W*[A-Z][a-z']+,?\s+(?:[a-z']+[,:]?\s+){2,}")
+_SENTENCE = re.compile(r"[\w'\u2019,.;:()/\"!?%&+\u2013-]+")
+_THERE = re.compile(r"\bPS HKLM:[^>\n]*>|>\s*(?:cd|chdir|sl|Set-Location|pushd|Push-Location)\s+['\"]?HKLM:", re.I)
+"""Whoever has gone to a key names its values alone: only the shell knows where that is."""
+
+_HEADS = re.compile(r"\s*\w[\w .-]*(?:\([^)]*\))?\s*:\s*")
+"""`DB2 (passive):` above commands."""
+
+_MORE = re.compile(r">>|More\?")
+"""What a shell prints before the rest of a command."""
+
+_IN_BRACKETS = re.compile(r"\s*\([A-Z][^()$|{}]*\)\s*")
+_SHORT = re.compile(r"\s*[A-Z]\w+\b(?!-[A-Z])[^\\/%$={}|<>]*")
+"""A line that is no command, misspelt or not: `Ledger down.`"""
+
+_BANNER = re.compile(
+    r"\s*(?:Microsoft Windows|Windows PowerShell|PowerShell \d|Copyright|\(c\)|Install the latest|Try the new|Loading"
+    r"|http)",
+    re.IGNORECASE,
+)
+_TELLS = re.compile(
+    r"(?!The |WARNING|ERROR|Press|Do you|Value|There |Are you|For more|Type )[A-Z][\w']+,?(?: [\w',-]+){5,}[.!?]\s*"
+)
+"""A sentence below a prompt, unlike what programs print."""
+
+
+def _is_said(line: str, *, pasted: bool, has_command: bool) -> bool:
+    """Whether a line is a step, a sentence or the like. `pasted`: there are prompts; `has_command`: bare ones."""
+    mark, bare, words = MARK.match(line), not pasted and not typed(line), line.split()
+    least = 3 if has_command else 6  # what has no command at all is a letter, or a command misspelt
+    return bool(
+        (has_command and not pasted and _HEADS.fullmatch(line))
+        or (pasted and not (begins(line) or PROMPT.match(line) or echoes(line) or _MORE.match(line)) and _hides(line))
+        or (FENCE.match(line) or _NAMED.match(line) or re.match(r"##+\s", line))
+        or any(begins(cell) or spoken(cell) for cell in cells_of(line))
+        or (not (typed(line) or PROMPT.match(line)) and (spoken(line) or any(map(begins, CODE.findall(line)))))
+        or (mark is not None and (has_command or begins(line[mark.end() :]) or len(line[mark.end() :].split()) > 2))
+        or (has_command and ((bare and _SHORT.fullmatch(line)) or _IN_BRACKETS.fullmatch(line)))
+        or (bare and ((len(words) >= least and _SENTENCE.fullmatch("".join(words))) or _SPEAKS.match(line)))
+    )
+
+
+def _hides(line: str) -> bool:
+    """Whether a line without a prompt has a changing command, or something like one."""
+    return bool(changing(line) or (not typed(line) and resemblance(line)))
+
+
+def _speaks_first(lines: Sequence[str]) -> bool:
+    """Whether something is said before the first prompt, besides what a shell shows when it starts."""
+    first = next(place for place, line in enumerate(lines) if PROMPT.match(line))
+    return any(re.search(r"[A-Za-z]{2}", line) and not (_BANNER.match(line) or typed(line)) for line in lines[:first])
+
+
+def _edits(lines: Sequence[str]) -> bool:
+    """Whether somebody goes to a key and changes something there."""
+    editor = Editor()
+    return any(editor.edit(instructed(line)) for line in lines)

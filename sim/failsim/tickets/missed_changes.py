@@ -1,0 +1,103 @@
+"""A last pass over a ticket, for lines that the reader ignored although they may hide a change or a failure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
+
+from failsim.commands.arguments import Names
+from failsim.commands.hints import PROMPT
+from failsim.commands.transcript import REMARK
+from failsim.tickets.commentary import is_courtesy
+from failsim.tickets.items import Claim, Instruction, Left, Said, begins, changing
+from failsim.tickets.layout import Page
+from failsim.tickets.misspelled_commands import resemblance
+from failsim.tickets.node_mentions import only_says_where
+from failsim.tickets.terminal_output import echoes
+
+SETTLE_SENTENCE = (
+    "if it changes nothing, put // before it; otherwise write it as a command, or as 'stop ROLE', 'move ROLE to NODE',"
+    " 'restart NODE' or 'set VALUE to 5 in KEY'"
+)
+"""The remedy for a sentence that was not understood."""
+
+_RESEMBLES = "looks like a command that makes a change, but the line was not understood"
+_RETYPE = "correct its spelling and use plain hyphens; if it should not run, put // before it"
+_OUTPUT = "this pasted output is not recognized, so the command above it may have failed"
+_DELETE = "if the command succeeded, delete the output or put // before it"
+_ROLLBACK = "the commands below this line may be a rollback plan, but they were analyzed as part of the change"
+_HEAD_IT = "start a rollback plan with the heading 'Rollback:'; otherwise put // before this line"
+
+_UNDOES = re.compile(
+    r"\b(?:roll(?:ing)?[- ]?(?:it\s+)?back|back(?:ing)?[- ]?out|fall[- ]?back|undo(?:ing)?|revert(?:ing)?|reversal)\b",
+    re.IGNORECASE,
+)
+_SHORT = 5
+"""A line of up to this many words may be a heading without any markup."""
+
+
+class Overlooked(NamedTuple):
+    """An unresolved line, from 1."""
+
+    line: int
+    text: str
+    why: str
+    remedy: str
+
+
+def leftovers(
+    page: Page, names: Names, steps: Sequence[Instruction | Left], talk: Sequence[Said], spared: Collection[int]
+) -> list[Overlooked]:
+    """The unresolved lines that are not among the `steps`. `spared`: the lines of rollback plans, from 1."""
+    told = {each.line for each in steps if not isinstance(each, Instruction | Claim)} | set(spared)
+    typed = [each for each in steps if isinstance(each, Instruction)]
+    found = {
+        **dict.fromkeys(_rollbacks(page, typed, talk, spared), (_ROLLBACK, _HEAD_IT)),
+        **{line: (f"'{like}' {_RESEMBLES}", _RETYPE) for line, like in _resemblances(page, typed, talk)},
+        **dict.fromkeys(_output(page, names, {each.line for each in steps}, told), (_OUTPUT, _DELETE)),
+    }
+    return [Overlooked(line, page.step(line - 1), *found[line]) for line in sorted(found) if line not in told]
+
+
+def _output(page: Page, names: Names, understood: Collection[int], told: Collection[int]) -> Iterator[int]:
+    """The first line of unrecognized output of each command, unless the command is unresolved already."""
+    done = set(told)
+    for at in page.unrecognized:
+        line, command = page.at(at), max((each for each in understood if each <= at), default=0)
+        introduces = re.search(r"\D:\Z", line) and any(each > at + 1 for each in understood)
+        if at + 1 in understood or introduces or is_courtesy(page, at) or only_says_where(line, names):
+            continue
+        if command not in done:
+            done.add(command)
+            yield at + 1
+
+
+def _resemblances(page: Page, typed: Sequence[Instruction], talk: Sequence[Said]) -> Iterator[tuple[int, str]]:
+    """The lines with something like a changing command that is not run. `Notes.account` deals with exact commands."""
+    every, ignored = "\n".join(each.text for each in typed), {each.line for each in talk}
+    for at, line in enumerate(map(str.strip, page.lines)):
+        prompt = PROMPT.match(line)
+        line = line if prompt is None or line[prompt.end() :] not in every else ""
+        if not line or line in every or echoes(line) or (REMARK.match(line) and at + 1 not in ignored):
+            continue
+        for each in typed:
+            line = line.replace(each.text.strip(), " ") if each.line == at + 1 else line
+        like = "" if changing(line) else resemblance(line)
+        only_named = begins(like) and line.isascii() and not re.search(r"\s-\w|\bHK", line)
+        if like and not (only_named and (page.is_title(at) or like in page.behind(at))):
+            yield at + 1, like
+
+
+def _rollbacks(
+    page: Page, typed: Sequence[Instruction], talk: Sequence[Said], spared: Collection[int]
+) -> Iterator[int]:
+    """The ignored lines that speak of undoing, after a change and above commands that are run."""
+    changes = [each.line for each in typed if changing(each.text)]
+    for said in talk:
+        below = next((line for line in changes if line > said.line), None)
+        if below is None or said.line < changes[0] or not _UNDOES.search(said.clause):
+            continue
+        heads = page.is_heading(said.line - 1) or page.is_title(said.line - 1) or said.clause.rstrip().endswith(":")
+        if (heads or len(said.clause.split()) <= _SHORT) and not any(said.line < each <= below for each in spared):
+            yield said.line

@@ -1,0 +1,318 @@
+"""What belongs together in a procedure's text: sections, steps, tables, blocks of code and statements, one in another.
+
+A part is what a person would move: a step with all that is written below its number, a command with its remark, its
+check and what it printed, a block of code with the line that leads to it, `if` with its `else`.
+
+Holds:    the parts of a block follow each other and share no line; between them there are blank lines alone.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Sequence
+
+from msgspec import Struct
+
+from failsim.commands.hints import PROMPT
+from failsim.tickets.markup import FENCE, MARK, UNDERLINED, level
+
+NUMBER = re.compile(
+    r"(\s*(?:>\s*)*(?:#{1,6}\s+)?(?:\*\*|__)?(?:\|\s*)?(?:[-*]\s+)?(?:step\s+)?)"
+    r"(\d{1,3}(?:\.\d{1,2})+(?=[.):]?\s)|(?:\d{1,3}|[a-h]|[ivx]{1,4})(?=[.):](?:\s|\Z)|\s*\||\s+[-\u2013]\s))",
+    re.IGNORECASE,
+)
+"""What stands before the number of a step, and the number."""
+
+TIME = re.compile(r"([^`\\]{0,24}?)(?<![\d:])(\d{1,2}:\d{2})(?![\d:])")
+ORDER = re.compile(r"(\W{0,8})(First(?:ly)?|Then|Next|After that|Finally|Lastly)(?=,?\s)")
+_ROW = re.compile(r"\s*\|.*\||[^`|]*[^`|\s]\s*\|\s.*\|")
+_FILE = re.compile(r"\s*(?:Windows Registry Editor|REGEDIT4|\[-?HKEY_|\"[^\"]+\"\s*=|@\s*=)")
+"""A line of a .reg file."""
+
+_RULE = re.compile(r"[\s|:]*(?:[-=~*_]{3,}[\s|:+]*)+\Z")
+_COLUMNS = re.compile(r"\s*-{2,}(?:\s+-{2,})*\s*\Z")
+"""What PowerShell prints below the names of columns."""
+
+_LEADS, _GOES_ON_BELOW = re.compile(r".*:\W*\Z"), re.compile(r".*\w\Z")
+_CODE = re.compile(
+    r"\s*(?:\$\w|[A-Z][a-z]+-[A-Z]\w+(?:\s|\Z)|(?:reg|cluster|sc|net)(?:\.exe)?\s|(?:if|foreach|for|try|while)\s*[({])"
+)
+_ENDS = re.compile(r"[.:;!?)]\W*\Z|\breg(?:\.exe)?\s+\w+\s+\W*HK|\b[A-Z][a-z]+-[A-Z]\w+\s|\bcluster(?:\.exe)?\s.*/")
+"""What ends a sentence, or is a command and has no further line."""
+
+PRINTS = re.compile(r"\s*(?:echo|Write-(?:Host|Output|Verbose))\s+[\"']?\w+ing\b", re.IGNORECASE)
+_REMARK = re.compile(rf"\s*(?:#(?!requires|region|endregion)|rem\b|::)|{PRINTS.pattern}", re.IGNORECASE)
+"""What says what the next line does; one that prints it says so in such words: `echo Stopping the relay`."""
+
+_GOES_ON = re.compile(r"\s*(?:else|elseif|catch|finally|until|while)\b", re.IGNORECASE)
+_CHAINED = re.compile(r"\s*(?:\}\s*)?(?:if|else|elseif|try|catch|do)\b", re.IGNORECASE)
+_CHECKS = re.compile(
+    r"\s*(?:if\s+(?:not\s+)?errorlevel\b|if\s+(?:not\s+)?[\"']?[%!]errorlevel[%!]|if\s*\(\s*(?:\$LASTEXITCODE\b|-not\s+\$\?|!\s*\$\?))",
+    re.IGNORECASE,
+)
+"""What looks whether the command above it has worked."""
+
+_SAME = re.compile(r"(?:and\s+|then\s+)*(?:(?:do\s+)?the\s+same|same|ditto|likewise|repeat\s+(?:this|it|that))\b", re.I)
+_WAITS = re.compile(
+    r"(?:then\s+|and\s+)*(?:wait\b|(?:when|once|after|as\s+soon\s+as)\s+(?:it|he|she|this|that|they|\S+\s+is)\b)",
+    re.I,
+)
+
+_DURING = re.compile(r"(?:then\s+|and\s+)*(?:while|as\s+long\s+as|during)\b", re.I)
+
+_REFERS = {"waits": _WAITS, "same": _SAME, "stays": _DURING}
+"""How a step begins that counts on what stands before it."""
+
+Block = tuple["Part", ...]
+
+
+class Part(Struct, frozen=True):
+    """Its first line and the one behind it, from 0, and the blocks in it.
+
+    `waits`: for what the part before it does. `same`: it has that done elsewhere, and means nothing without it.
+    `stays`: it says when it is to be done.
+    """
+
+    first: int
+    after: int
+    blocks: tuple[Block, ...] = ()
+    waits: bool = False
+    same: bool = False
+    stays: bool = False
+
+    def has(self, line: int) -> bool:
+        """Whether a line is in it."""
+        return self.first <= line < self.after
+
+
+def outline(lines: Sequence[str], *, prose: bool) -> Block:
+    """The parts of a text: of a script, or of one that has sentences."""
+    return (_prose if prose else _code)(lines, 0, len(lines))
+
+
+def around(block: Block, numbers: Collection[int]) -> Block:
+    """The smallest block in which all of these lines are."""
+    for part in block:
+        for inner in part.blocks:
+            if all(any(each.has(number) for each in inner) for number in numbers):
+                return around(inner, numbers)
+    return block
+
+
+def within(block: Block, line: int) -> list[Part]:
+    """The parts in which a line is, the largest first."""
+    for part in block:
+        if part.has(line):
+            return [part, *(deeper for inner in part.blocks for deeper in within(inner, line))]
+    return []
+
+
+# --- scripts ----------------------------------------------------------------------------------------------------
+
+
+def _code(lines: Sequence[str], first: int, after: int) -> Block:
+    parts: list[Part] = []
+    remarked, at = [], first
+    while at < after:
+        begun = at
+        while at < after and _REMARK.match(_bare(lines[at])):
+            at += 1
+        if at == after or not lines[at].strip():
+            if at > begun:
+                parts.append(Part(begun, at))
+            at += 1
+            continue
+        end, blocks = _statement(lines, at, after)
+        if at > begun:
+            remarked.append(len(parts))
+        parts.append(Part(begun, end, blocks))
+        at = end
+    if len(remarked) == 1 and (remarked == [0] or PRINTS.match(_bare(lines[parts[remarked[0]].first]))):
+        place = remarked[0]  # it is about all that follows
+        head = parts[place]
+        at = next(at for at in range(head.first, head.after) if not _REMARK.match(_bare(lines[at])))
+        parts[place : place + 1] = [Part(head.first, at), Part(at, head.after, head.blocks)]
+    return tuple(parts)
+
+
+def _bare(line: str) -> str:
+    """A line without the prompt before it."""
+    prompt = PROMPT.match(line)
+    return line if prompt is None else line[prompt.end() :]
+
+
+def _statement(lines: Sequence[str], first: int, limit: int) -> tuple[int, tuple[Block, ...]]:
+    """The line behind a statement, and the blocks in it."""
+    depth, at, opened = 0, first, -1
+    blocks: list[Block] = []
+    while at < limit:
+        lowest, depth = _depths(lines[at], depth)
+        if opened >= 0 and lowest <= 0:
+            blocks.append(_code(lines, opened, at))
+            opened = -1
+        if opened < 0 and depth > 0:
+            opened = at + 1
+        at = _behind_text(lines, at, limit) + 1
+        if depth > 0 or lines[at - 1].rstrip().endswith(("^", " `", "|")):
+            continue
+        following = next((number for number in range(at, limit) if lines[number].strip()), limit)
+        if following == limit or not (_GOES_ON.match(lines[following]) and _CHAINED.match(lines[first])):
+            break
+        at = following
+    if PROMPT.match(lines[first]):
+        while at < limit and not (PROMPT.match(lines[at]) or FENCE.match(lines[at])):
+            if not lines[at].strip() and not (at + 2 < limit and _COLUMNS.match(lines[at + 2])):
+                break
+            at += 1
+    elif at < limit and _CHECKS.match(lines[at]):
+        at, checks = _statement(lines, at, limit)
+        blocks += checks
+    return at, tuple(blocks)
+
+
+def _behind_text(lines: Sequence[str], at: int, limit: int) -> int:
+    """The last line of a text over several lines that begins in a line, or that line."""
+    line = lines[at].rstrip()
+    ends = "#>" if "<#" in line and "#>" not in line else {"@'": "'@", '@"': '"@'}.get(line[-2:])
+    return at if ends is None else next((number for number in range(at + 1, limit) if ends in lines[number]), at)
+
+
+def _depths(line: str, depth: int) -> tuple[int, int]:
+    """How many blocks are open at the least within a line, and behind it."""
+    lowest = depth
+    for sign in re.sub(r"\"[^\"]*\"|'[^']*'|#.*|\^[(){}]", "", line):
+        depth += (sign in "{(") - (sign in "})")
+        lowest = min(lowest, depth)
+    return lowest, max(depth, 0)
+
+
+# --- sentences --------------------------------------------------------------------------------------------------
+
+
+def _prose(lines: Sequence[str], first: int, after: int) -> Block:
+    parts: list[Part] = []
+    at = first
+    while at < after:
+        if not lines[at].strip():
+            at += 1
+            continue
+        part = _passage(lines, at, after)
+        said = re.sub(r"\A[\s\d.):|>*#\[\]x-]+", "", lines[at]).lstrip("(")
+        kinds = {kind: bool(parts and pattern.match(said)) for kind, pattern in _REFERS.items()}
+        parts.append(Part(part.first, part.after, part.blocks, **kinds))
+        at = part.after
+    return tuple(parts)
+
+
+def _passage(lines: Sequence[str], at: int, limit: int) -> Part:
+    """What begins in a line."""
+    line = lines[at]
+    deep = level(lines, at)
+    if deep:
+        below = at + 1 + (deep in UNDERLINED.values())
+        end = _section_end(lines, below, limit, deep)
+        return Part(at, end, (_prose(lines, below, end),))
+    if FENCE.match(line):
+        return _fenced(lines, at, at, limit)
+    if _RULE.match(line):
+        return Part(at, at + 1)
+    if _ROW.match(line):
+        return Part(at, _row_end(lines, at, limit))
+    if is_marked(line):
+        end = _step_end(lines, at, limit)
+        return Part(at, end, (_prose(lines, at + 1, end),))
+    led = _led(lines, at, limit)
+    if led is not None:
+        return led
+    if PROMPT.match(line) or _CODE.match(line):
+        end, blocks = _statement(lines, at, limit)
+        return Part(at, end, blocks)
+    end = at + 1
+    while end < limit and lines[end].strip() and len(lines[end - 1]) > 60 and not _ENDS.search(lines[end - 1]):
+        end += 1  # the sentence goes on
+    return Part(at, end)
+
+
+def _led(lines: Sequence[str], at: int, limit: int) -> Part | None:
+    """A line that ends with a colon and what it leads to: a block of code, what is indented below it, or the next.
+
+    So does a sentence that does not end before a command: `then on NODE1`.
+    """
+    following = next((number for number in range(at + 1, limit) if lines[number].strip()), limit)
+    if following > at + 2 or following == limit or is_marked(lines[following]) or _ENDS.search(lines[at].rstrip(": ")):
+        return None
+    below = _indent(lines[following]) > _indent(lines[at]) and _CODE.match(lines[following])
+    if not (_LEADS.match(lines[at]) or (below and _GOES_ON_BELOW.match(lines[at]))):
+        return None
+    if FENCE.match(lines[following]):
+        return _fenced(lines, at, following, limit)
+    here, end = _indent(lines[at]), following
+    if _indent(lines[following]) > here:
+        while end < limit and (not lines[end].strip() or _indent(lines[end]) > here):
+            end += 1
+    elif following == at + 1:
+        while end < limit and lines[end].strip():
+            end += 1
+    else:
+        return None
+    end = _trimmed(lines, following, end)
+    return Part(at, end, (_prose(lines, following, end),))
+
+
+def is_marked(line: str) -> bool:
+    """Whether a line begins a step of a list or a plan."""
+    return NUMBER.match(line) is not None or MARK.match(line) is not None
+
+
+def _fenced(lines: Sequence[str], first: int, fence: int, limit: int) -> Part:
+    found = FENCE.match(lines[fence])
+    assert found is not None
+    end = next((number for number in range(fence + 1, limit) if lines[number].strip() == found[1]), limit - 1)
+    return Part(first, end + 1, (_code(lines, fence + 1, end),))
+
+
+def _row_end(lines: Sequence[str], at: int, limit: int) -> int:
+    """Behind a row and those that go on with it: their first cell is empty."""
+    cell = 1 if lines[at].lstrip().startswith("|") else 0
+    end = at + 1
+    while end < limit and "|" in lines[end] and not _RULE.match(lines[end]) and not lines[end].split("|")[cell].strip():
+        end += 1
+    return end
+
+
+def _step_end(lines: Sequence[str], at: int, limit: int) -> int:
+    """Behind a step and all that is written below its number."""
+    here, fenced = _indent(lines[at]), False
+    end = at + 1
+    while end < limit:
+        line = lines[end]
+        if FENCE.match(line):
+            fenced = not fenced
+        elif not fenced and line.strip():
+            alone = not lines[end - 1].strip() and _indent(line) <= here and not _FILE.match(line)
+            if alone or level(lines, end) or _RULE.match(line) or (is_marked(line) and _indent(line) <= here):
+                break
+        end += 1
+    return _trimmed(lines, at + 1, end)
+
+
+def _section_end(lines: Sequence[str], first: int, limit: int, deep: int) -> int:
+    """Behind what stands below a heading: before the next that is not below it."""
+    fenced = False
+    for number in range(first, limit):
+        if FENCE.match(lines[number]):
+            fenced = not fenced
+        elif not fenced and 0 < level(lines, number) <= deep:
+            return _trimmed(lines, first, number)
+    return _trimmed(lines, first, limit)
+
+
+def _trimmed(lines: Sequence[str], first: int, end: int) -> int:
+    """The end without the blank lines before it."""
+    while end > first and not lines[end - 1].strip():
+        end -= 1
+    return end
+
+
+def _indent(line: str) -> int:
+    return len(line) - len(line.lstrip())

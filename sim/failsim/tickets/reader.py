@@ -1,0 +1,277 @@
+r"""Reads a text with prose from top to bottom: the commands in it, each with its line and the nodes where it is typed.
+
+Knows:    numbered steps, bullets, times and tables before a command; fences, indented blocks and `code` in a sentence;
+          "on both nodes", "log on to SQLN2", "repeat this on the other node"; what is done in a window.
+Not run:  what a plan has for the case that it fails ("Rollback", "If the service does not start, ...").
+Told:     an instruction that could change a registry, a service or the cluster and is not understood (`Left`).
+Never:    a command that changes something, outside of a remark, is neither run, told nor listed (`Notes.account`).
+
+A pure function of the text and the cluster's names; it reads English.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from functools import lru_cache
+from itertools import groupby
+from types import MappingProxyType
+
+from msgspec.structs import replace
+
+from failsim.commands.arguments import Names, find
+from failsim.commands.hints import PROMPT
+from failsim.commands.transcript import REMARK
+from failsim.registry import EMPTY, KeyTree
+from failsim.tickets.attachments import attached
+from failsim.tickets.claims import of_form
+from failsim.tickets.classifier import Commands
+from failsim.tickets.clause_handlers import Steps
+from failsim.tickets.context import Notes, Reading
+from failsim.tickets.current_node import Placing
+from failsim.tickets.entities import parts_of, tokens
+from failsim.tickets.form_fields import is_label
+from failsim.tickets.items import LIKE_A_COMMAND, Instruction, Left, Said, begins
+from failsim.tickets.layout import Page, page_of
+from failsim.tickets.limits import LINE_TOO_LONG, too_long
+from failsim.tickets.markup import FENCE, MARK, PLACED, cells_of
+from failsim.tickets.node_mentions import is_place, labelled, nodes_of, only_says_where
+from failsim.tickets.pasted_sessions import Pasted
+from failsim.tickets.sentences import Sentences
+from failsim.tickets.tables import Tables
+from failsim.tickets.terminal_output import echoes
+
+_POWERSHELL, _CMD = ("powershell", "ps1", "posh", "ps", "pwsh"), ("cmd", "bat", "batch", "dos", "dosbatch")
+_DATA = ("json", "xml", "yaml", "ini", "output")
+"""What a fence says of its language."""
+
+_SPEAKER = re.compile(r"@?([A-Z][a-z]+)(?:,?\s+(?:\w+day,?\s+)?\d{1,2}:\d\d(?::\d\d)?(?::|\s)\s*|:\s+|\s{3,})(?=\S)")
+"""`Bea: fail back to DB1`, `Bea 10:04  done`: who does it, or says it."""
+
+_BEHIND = re.compile(
+    r"(?<!\s)\s+(?:\((?:on\s+)?(?=[\w-]+\))|(?:#|&\s*rem)\s+(?:run\s+)?on\s+)([\w-]+)\)?\s*\Z", re.IGNORECASE
+)
+"""`reg add ... (DB2)`, `reg add ... # on DB2`."""
+
+_BARE_PLACE = re.compile(r"(?:\(|on\s|\w+:).*[^:]\Z", re.IGNORECASE)
+_CHAT = re.compile(r"\s*\[\d{1,2}:\d{2}(?::\d{2})?\]\s+[\w.-]+(?:\s\w+)?:\s+")
+_WRAPPED = re.compile(r"\s*(?:/[a-z]{1,4}\b|-(?-i:[A-Z])[a-z]+\s)", re.IGNORECASE)
+_NUMBERED = re.compile(r"([\s|]*(?:step\s+)?)(\d{1,3})(?:[.):]\s|\s*\|)", re.IGNORECASE)
+_HALF_A_DAY = 12 * 60
+"""A step that comes earlier by more is one of the next day."""
+
+
+def read(
+    text: str, names: Names, tree: KeyTree = EMPTY, files: Mapping[str, int] = MappingProxyType({})
+) -> Reading | None:
+    """What the text has typed, in order; None: it has no prose, and is typed as it stands.
+
+    `tree`: HKEY_LOCAL_MACHINE as it stands, whose names a sentence may use. `files`: where those in it began.
+    """
+    return _read(text, names, tree, tuple(files.items())) if files or page_of(text).is_prose else None
+
+
+def talk_in(text: str, names: Names, tree: KeyTree) -> dict[int, str]:
+    """What is neither run nor told of a text with prose, as it is taken for talk: by the line where it begins."""
+    text, _, files = attached(text)
+    lines = groupby(_read(text, names, tree, tuple(files.items())).talk, lambda each: each.line)
+    return {line: " ... ".join(" ".join(each.clause.split()) for each in parts) for line, parts in lines}
+
+
+@lru_cache(16)
+def _read(text: str, names: Names, tree: KeyTree, files: tuple[tuple[str, int], ...]) -> Reading:
+    return _Reader(page_of(text), names, tree, dict(files)).found()
+
+
+def said(text: str, names: Names) -> Iterator[tuple[str, Commands]]:
+    """What a text says besides what it has done, with the commands of which it speaks."""
+    reader = _Reader(page_of(text), names, EMPTY, {})
+    reader.found()
+    return ((each.clause, each.commands(reader.notes.every)) for each in reader.notes.out if isinstance(each, Said))
+
+
+class _Reader:
+    """Gives each line to whoever reads its kind. `clock`: the time of day of the last step that has one.
+
+    `numbers`: those of the steps so far, by what stands before them.
+    """
+
+    def __init__(self, page: Page, names: Names, tree: KeyTree, files: Mapping[str, int]) -> None:
+        self.page, self.names, self.files = page, names, files
+        self.notes = Notes(page, names, tree)
+        placing = Placing(self.notes)
+        steps = Steps(self.notes, placing, next(iter(files), ""))
+        self.sentences = Sentences(self.notes, placing, steps)
+        self.tables = Tables(self.notes, steps, self.sentences)
+        self.pasted = Pasted(self.notes)
+        self.clock: int | None = None
+        self.numbers: dict[str, list[int]] = {}
+
+    def found(self) -> Reading:
+        """All instructions."""
+        at = 0
+        while at < len(self.page):
+            self.notes.at, first = at, len(self.notes.out)
+            fence = FENCE.match(self.page.lines[at])
+            at = self.fence(at, fence) if fence is not None else self.one(at)
+            self.notes.account(at, first)
+        self.notes.out += (Left(at + 1, text, LINE_TOO_LONG) for at, text in self.page.overlong.items())
+        for file, line in self.files.items():
+            if not any(file in each.text.lower() for each in self.notes.out if isinstance(each, Instruction)):
+                self.notes.out.append(
+                    Left(line, file, "the ticket mentions this file but does not say whether or where it is imported")
+                )
+        return self.notes.settled()
+
+    def fence(self, at: int, opens: re.Match[str]) -> int:
+        """A fence: all in it is typed, or what stands behind its prompts; answers with the line behind it."""
+        end = self.page.fence_end(at, opens[1])
+        inner = self.page.lines[at + 1 : end]
+        language = opens[2].lower()
+        prompts = any(PROMPT.match(line) for line in inner)
+        powershell = True if language in _POWERSHELL else False if language in _CMD else None
+        typed = any(begins(line) or LIKE_A_COMMAND.match(line.strip(" &")) for line in inner)
+        if language in _DATA or not (prompts or typed or powershell is not None):
+            if self.notes.not_run is None and any(map(str.strip, inner)):
+                self.notes.aside(at + 1, " ".join(inner))
+            return end + 1
+        for number, line in enumerate(inner, at + 1):
+            placed = PLACED.fullmatch(line)
+            if placed is not None and self.notes.not_run is None and (node := find(placed["node"], self.names.nodes)):
+                self.notes.where = (node,)
+            elif PROMPT.match(line) is not None:
+                self.pasted.prompt(number, line)
+            elif not prompts or (begins(line) and line.split()[1:2] != [":"]):  # with a colon, it is its error
+                self.notes.take(number, line, powershell=powershell)
+            elif echoes(line) or REMARK.match(line):
+                self.notes.hear(line)
+        return end + 1
+
+    def one(self, at: int) -> int:
+        """One line outside of fences; answers with the next that is not part of it."""
+        line = self.page.lines[at]
+        if self.pasted.shown and (after := self.pasted.output(at)) > at:
+            self.notes.apart.update(range(at + 1 + self.page.is_answer(at), after + 1))  # `whoami` may say where
+            return after
+        mark = MARK.match(line)
+        rest = line[mark.end() :] if mark is not None else line.strip()
+        if self.notes.given and not self.page.introduces(self.sentences.introduces, at):
+            self.notes.given = ()
+        if not re.search(r"\w", rest):
+            return at + 1
+        if mark is not None:
+            self.notes.given = ()
+            self.notes.not_run = None if self.notes.not_run == "step" else self.notes.not_run
+            self.order(at)
+        field = of_form(at + 1, rest, self.names)
+        if field is not None and not self.notes.not_run and not self.notes.every:  # behind commands it heads others
+            self.notes.out.append(field)
+            self.notes.where = self.notes.where if field.denied else (field.node,)
+            return at + 1
+        speaker = _SPEAKER.match(rest)
+        chat = _CHAT.match(line)
+        if chat is not None:
+            rest = line[chat.end() :]
+        elif speaker is not None and self.is_somebody(speaker[1]):
+            rest = rest[speaker.end() :]
+        there = None if self.notes.not_run else labelled(rest, self.names)
+        if there is not None:
+            self.notes.where, rest = there
+        cells = cells_of(line)
+        if cells:
+            self.order(at)
+            if not any(self.is_too_long(at, cell) for cell in cells if not begins(cell)):
+                self.tables.row(at, cells)
+        elif (shown := self.pasted.named_prompt(rest)) is not None:
+            self.notes.take(at, rest[shown.end() :], (str(find(shown[1], self.names.nodes)),))
+        elif PROMPT.match(rest) is not None and not rest.startswith("$ "):
+            self.pasted.prompt(at, rest)
+        elif begins(rest):
+            return self.command(at, rest)
+        else:
+            return self.paragraph(at, rest, marked=mark is not None)
+        return at + 1
+
+    def order(self, at: int) -> None:
+        """Name a step that is done before one that stands above it."""
+        before, now = self.clock, self.page.clock(at)
+        self.clock = before if now is None else now
+        if before is not None and now is not None and 0 < before - now < _HALF_A_DAY:
+            self.notes.leave(
+                at, "this step has an earlier time than the step above it; list the steps in the order they run"
+            )
+        numbered = _NUMBERED.match(self.page.lines[at])
+        if numbered is not None and self.notes.not_run is None:
+            number, above = int(numbered[2]), self.numbers.setdefault(numbered[1], [])
+            if number not in above and number + 1 in above:
+                self.notes.leave(
+                    at, "this step has a lower number than a step above it; list the steps in the order they run"
+                )
+            above.append(number)
+
+    def paragraph(self, at: int, text: str, *, marked: bool) -> int:
+        """A sentence with the lines in which it goes on; answers with the line behind it."""
+        text, after = self.page.paragraph(at, text)
+        if self.is_too_long(at, text):
+            return after
+        if self.notes.not_run is None and self.trails(at, text):
+            self.notes.leave(at, "it is unclear whether this sentence applies to the command above it")
+        self.sentences.sentence(at, text, marked=marked)
+        return after
+
+    def is_too_long(self, at: int, text: str) -> bool:
+        """Whether a paragraph or a cell exceeds a limit. If so, it is reported."""
+        if why := too_long(text):
+            self.notes.out.append(Left(at + 1, f"{text.strip()[:60]} ...", why))
+        return bool(why)
+
+    def trails(self, at: int, text: str) -> bool:
+        """Whether a line names another node than the command above it has, and heads nothing: `(on DB2)`."""
+        last = self.notes.out[-1] if self.notes.out else None
+        if not isinstance(last, Instruction) or not _BARE_PLACE.match(text) or not only_says_where(text, self.names):
+            return False
+        deeper = _indent(self.page.lines[at]) > _indent(self.page.lines[last.line - 1])
+        hangs = deeper or text[0] == "(" or (text[0].islower() and not self.page.behind(at))
+        at_the_end = not any(map(str.strip, self.page.lines[at + 1 :]))
+        return (hangs or at_the_end) and nodes_of(f"On {text}", self.names) != last.nodes
+
+    def is_somebody(self, name: str) -> bool:
+        """Whether a word before what is said is a name, as nothing else is called so."""
+        if is_place(name):
+            return False
+        return not (is_label(name) or self.notes.editor.knows(name) or name.lower() in parts_of(self.names)) and tokens(
+            name, self.names
+        ) == [name.lower()]
+
+    def command(self, at: int, text: str) -> int:
+        """A command, with the lines that belong to it: within an open brace, or wrapped by a mailer."""
+        there = _BEHIND.search(text)
+        node = find("" if there is None else there[1], self.names.nodes)
+        if there is not None and node is not None:
+            self.notes.take(at, text[: there.start()], (node,))
+            return at + 1
+        self.notes.take(at, text)
+        depth = _open(text)
+        after = at + 1
+        while after < len(self.page):
+            line, last = self.page.lines[after], self.notes.out[-1] if self.notes.out else None
+            if depth > 0 or self.page.lines[after - 1].rstrip().endswith(("^", " `")):
+                self.notes.take(after, line)
+                depth += _open(line)
+            elif _WRAPPED.match(line) and isinstance(last, Instruction) and last.line > at:
+                self.notes.out[-1] = replace(last, text=f"{last.text} {line.strip()}")
+                self.notes.hear(line)
+            else:
+                break
+            after += 1
+        return after
+
+
+def _indent(line: str) -> int:
+    return len(line) - len(line.lstrip())
+
+
+def _open(text: str) -> int:
+    """How many braces a line leaves open."""
+    bare = re.sub(r"\"[^\"]*\"|'[^']*'", "", text)
+    return bare.count("{") - bare.count("}")

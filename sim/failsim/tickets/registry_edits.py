@@ -1,0 +1,457 @@
+r"""What is done in the registry editor: `set Port to 8080`, `right-click it, Rename, type Old`.
+
+A sentence is taken piece by piece, as the editor gets it: somebody chooses a value or a key, and says what becomes of
+it. It comes to commands of PowerShell; a value keeps its type there, as it does in regedit. Where the names of the
+registry are known, they tell where a key ends and which word is a value.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator, Sequence
+
+from msgspec import Struct
+
+from failsim.registry import EMPTY, KeyTree
+from failsim.tickets.attachments import FILE
+from failsim.tickets.cluster_actions import quoted
+from failsim.tickets.lexicon import words_of
+from failsim.tickets.verbs import VERBS
+
+_ROOT = re.compile(r"(?P<quote>[`\"']?)\b(?:HKEY_LOCAL_MACHINE|HKLM):?\\(?P<behind>.+)", re.IGNORECASE | re.DOTALL)
+_ENDS = re.compile(
+    r"\s*(?:,|;|:\s|->|=|\s>\s|\u2192|\s\s|\.\s|\.?\Z|\s(?:and|set|change|create|delete|to|from|on|is|for|with|then)\s|\s[(|])",
+    re.IGNORECASE,
+)
+"""What stands behind a key of which nobody knows the names."""
+
+_IMPORTS = words_of("import merge apply load run execute double-click right-click open")
+_THE_FILE = words_of("it this file following below attached attachment them")
+
+LEAVES = re.compile(r"\b(?:close|exit|quit|leave)\b", re.IGNORECASE)
+"""Whoever does so edits no more."""
+
+
+_PART = re.compile(
+    r"(?P<arrow>->|=>|\u2192)|[`\"'\u201c\u2018](?P<quoted>[^`\"'\u201d\u2019]*)[`\"'\u201d\u2019](?!\w)"
+    r"|(?P<sign>[=,;>|]|[:.](?=\s|\Z))|(?P<word>(?:(?!->|=>|[.:](?:\s|\Z))[^\s,;()=>|\u2192`\"\u201c\u201d])+)"
+)
+
+
+class Part(Struct, frozen=True):
+    """A word or a sign. What is quoted is a name or data, whatever it says."""
+
+    text: str
+    quoted: bool = False
+
+    @property
+    def said(self) -> str:
+        """In small letters, a verb as an instruction has it."""
+        if self.quoted:
+            return ""
+        verb = VERBS.get(self.text.lower())
+        return verb.base if verb is not None and verb.form == "past" else self.text.lower()
+
+
+_ARROWS = frozenset(("->", "=>", "\u2192", "="))
+_TO = words_of("to at as with")
+_LOOSELY = words_of("in on into by :")
+"""What stands before new data where the value is known: people say it in many ways."""
+
+_SETS = words_of("""
+    set change modify edit raise increase lower decrease reduce bump adjust update switch toggle flip configure
+    correct turn point reset alter amend replace fix give
+""")
+_PUTS = words_of("enter type put write fill insert input")
+_CHOOSES = words_of("""
+    right-click double-click rightclick doubleclick click select choose open highlight find locate pick expand
+    press hit right double
+""")
+_CALLS = words_of("name named call called")
+_DELETES, _ADDS, _RENAMES = frozenset(("delete", "remove")), frozenset(("add", "create", "new")), frozenset(("rename",))
+_VERBS = _SETS | _PUTS | _CHOOSES | _CALLS | _DELETES | _ADDS | _RENAMES
+
+_FILLS = words_of("""
+    the a an value values data entry setting parameter registry of its existing back new current please now box
+    field up it item this that subkey key for into you we i be again dialog menu button window our your afterwards
+    then also following manually finally first next in on under side pane left-hand right-hand
+""")
+_BETWEEN = words_of(", ; > | . and then")
+_INTO = words_of("for into in at as to")
+_PAIR = 2
+_GOES_ON = re.compile(r"\W*(?:back\s+)?(?:to|from|at|as|in|:|=|->|=>|\u2192)\s", re.IGNORECASE)
+_BUTTONS = words_of("""
+    ok yes modify edit decimal hexadecimal base confirm apply menu regedit from context with click
+""")
+"""What is chosen besides names."""
+
+_NO_EDIT = words_of("""
+    baseline gpo policy policies configmgr sccm intune ansible script installer wizard not never don't no if
+    unless check verify ensure sure must should was were whether otherwise maybe
+""")
+"""Words with which a sentence is no plain edit."""
+
+_KEYS = frozenset(("key", "subkey"))
+_TYPES = {
+    **dict.fromkeys(("dword", "reg_dword"), "DWord"),
+    **dict.fromkeys(("qword", "reg_qword"), "QWord"),
+    **dict.fromkeys(("string", "reg_sz"), "String"),
+    **dict.fromkeys(("expandable", "reg_expand_sz"), "ExpandString"),
+}
+_STATES = words_of("offline online stopped started running manual automatic disabled enabled")
+"""What a service or a resource is set to in its own window."""
+
+_BITS = re.compile(r"\(?(?:32|64)[- ]bit\)?", re.IGNORECASE)
+_FORMER = re.compile(
+    r"\((?:(?:it\s+)?was|previously|formerly|currently|(?:old|default)(?:\s+value)?(?:\s+is|\s+was)?):?\s+"
+    r"(?!offline|stopped|down|passive)[^\s()]+\)",
+    re.IGNORECASE,
+)
+"""The data that a value had: `set Port to 8080 (was 80)`."""
+
+_PLACE = re.compile(r"\A\W*\bon\s+(?:(?:the|both|all)\s+)?[\w-]+(?:\s+nodes?\b)?", re.IGNORECASE)
+_LEADS_TO = re.compile(r"\s(?:in|under|below|of|at|within)(?:\s+the)?(?:\s+registry)?(?:\s+key)?\s*\Z", re.IGNORECASE)
+"""What stands behind and before a key: `change Port in KEY on DB1 to 8080`."""
+
+_SET_BEHIND = re.compile(
+    r"\W*?(?:=|->|=>|\u2192|:?\s*[^\s,;]+\s*(?:->|=>|\u2192)|(?:back\s+)?(?:to|from)\s)", re.IGNORECASE
+)
+"""How people go on behind a path whose last name is a value: `...\\Spooler\\Port = 8080`."""
+
+
+_COLUMNS = {
+    **dict.fromkeys(("key", "path", "location", "hive", "subkey"), "key"),
+    **dict.fromkeys(("name", "entry", "parameter", "setting"), "name"),
+    **dict.fromkeys(("new", "to", "target", "after", "data", "should", "set", "desired"), "new"),
+    **dict.fromkeys(("old", "from", "current", "before", "default", "was", "is"), "old"),
+    "type": "type",
+    "value": "value",
+}
+
+
+def columns_of(cells: Sequence[str]) -> list[str]:
+    """What the columns of a table hold, by their headings: `Value | Old | New` or `Name | Value`."""
+    found = [
+        next((_COLUMNS[word] for word in re.findall(r"[a-z]+", cell.lower()) if word in _COLUMNS), "") for cell in cells
+    ]
+    if any("until" in cell.lower() for cell in cells):  # `until 31 March | from 1 April`
+        found = [
+            "old" if "until" in cell.lower() else "new" if "from" in cell.lower() else each
+            for each, cell in zip(found, cells, strict=True)
+        ]
+    of_value = "new" if "name" in found else "name"
+    return [of_value if each == "value" else each for each in found]
+
+
+class Named(Struct, frozen=True):
+    """The key that a sentence names, below HKEY_LOCAL_MACHINE, and what stands before and behind it."""
+
+    key: str
+    before: str
+    behind: str
+
+
+def _joined(text: str, tree: KeyTree) -> str:
+    """A key to which somebody clicks his way, `HKEY_LOCAL_MACHINE > SOFTWARE > Contoso`, as a path."""
+    found = re.search(
+        r"\b(?:HKEY_LOCAL_MACHINE|HKLM)(?=\s*(?:>|,|/|->|\u2192|\u00bb)\s*(?:SOFTWARE|SYSTEM)\b)", text, re.IGNORECASE
+    )
+    if found is None:
+        return text
+    path, rest = found[0], text[found.end() :]
+    while (step := re.match(r"\s*(?:>|,|/|->|\u2192|\u00bb|and)\s*(?P<name>[\w-]+(?:[ .][\w-]+)*)", rest)) is not None:
+        names = [name for name, _ in tree.keys if re.match(rf"{re.escape(name)}(?![\w-])", step["name"], re.IGNORECASE)]
+        name = max(names, key=len, default=None if tree.keys else step["name"])
+        if name is None:
+            break
+        path, rest = rf"{path}\{name}", rest[step.start("name") + len(name) :]
+        tree = tree.keys.get(name) or EMPTY
+    return f"{text[: found.start()]}{path}{rest}"
+
+
+def named_key(text: str, tree: KeyTree = EMPTY) -> Named | None:
+    """The first key in a text. `tree`: the registry as far as it is known."""
+    found = _ROOT.search(_joined(text, tree))
+    if found is None:
+        return None
+    text = found.string
+    behind, quote = found["behind"], found["quote"]
+    closed = behind.find(quote) if quote else -1
+    if closed >= 0:
+        key, rest = behind[:closed], behind[closed + 1 :]
+    else:
+        length = _known(behind, tree)
+        more = _ENDS.search(behind, length)
+        end = more.start() if more is not None else len(behind)
+        if length and behind[length : length + 1] != "\\":
+            end = length
+        key, rest = behind[:end], behind[end:]
+    return Named(key.strip().rstrip("\\. "), text[: found.start()], rest)
+
+
+def without_key(text: str) -> str:
+    """What a sentence says besides the key that it names, and on which nodes."""
+    named = named_key(text)
+    return text if named is None else f"{_LEADS_TO.sub(' ', f' {named.before}')} {_PLACE.sub('', named.behind)}"
+
+
+def _known(text: str, tree: KeyTree) -> int:
+    """How much of a text is a key that is there: as long as possible, since names have blanks."""
+    at = 0
+    while True:
+        here = text[at:]
+        names = (name for name, _ in tree.keys if here.lower().startswith(name.lower()))
+        name = max((each for each in names if not re.match(r"[\w-]", here[len(each) :])), key=len, default=None)
+        if name is None:
+            return max(0, at - 1)
+        tree = tree.keys.get(name) or EMPTY
+        at += len(name)
+        if text[at : at + 1] != "\\":
+            return at
+        at += 1
+
+
+def imported(text: str, file: str = "") -> str | None:
+    """What imports a `.reg` file: `double-click port.reg and confirm`. `file`: the one that `it` is."""
+    said = [each.said for each in _parts(text)]
+    named = FILE.search(text)
+    verb = next((place for place, word in enumerate(said) if word in _IMPORTS), None)
+    if (
+        verb is None
+        or not _NO_EDIT.isdisjoint(said)
+        or (named is None and (not file or _THE_FILE.isdisjoint(said[verb:])))
+    ):
+        return None
+    return f'reg import "{file if named is None else named[0]}"'
+
+
+class Editor:
+    """What somebody has before him: the key that he went to, and the value or subkey that he `chose` there.
+
+    `makes`: the type of the value that he is making, `Key`, or nothing. `renames`: what he types next is a new name.
+    `went`: the last sentence has him choose something, and no more.
+    """
+
+    def __init__(self, tree: KeyTree = EMPTY) -> None:
+        self.tree = tree
+        self.key = self.chosen = self.makes = ""
+        self.renames = self.went = False
+
+    def go(self, key: str) -> None:
+        """Go to a key."""
+        self.key, self.chosen, self.makes, self.renames = key, "", "", False
+
+    def knows(self, name: str) -> bool:
+        """Whether a value of the key to which somebody went is called so."""
+        return self._here.values.get(name) is not None
+
+    def edit(self, text: str) -> list[str]:
+        """What a sentence has done there, as commands; none: it is not understood, or changes nothing."""
+        self.went = False
+        named = named_key(text, self.tree)
+        if named is not None:
+            text = self._gone(named)
+        if not self.key:
+            return []
+        before = (self.key, self.chosen, self.makes, self.renames)
+        known = self._known
+        made: list[str] = []
+        verb = ""
+        for piece in _pieces(_parts(_FORMER.sub(" ", _BITS.sub(" ", text)))):
+            verb = next((each.said for each in piece if each.said in _VERBS), verb if verb in _SETS else "")
+            said = {each.said for each in piece}
+            other = any(word in VERBS and word not in _VERBS and word not in known for word in said)
+            found = None if _NO_EDIT & said or other else self._piece(piece, verb)
+            if found is None:
+                self.key, self.chosen, self.makes, self.renames = before
+                return []
+            made += found
+        self.went = not made and before != (self.key, self.chosen, self.makes, self.renames)
+        return made
+
+    def row(self, cells: dict[str, str]) -> str | None:
+        """What a row of a table has done, by what its columns hold; None: it does not say."""
+        named = named_key(cells.get("key", ""), self.tree)
+        if named is not None:
+            self.go(named.key)
+        if not self.key or not cells.get("name") or "new" not in cells:
+            return None
+        kind = _TYPES.get(cells.get("type", "").lower())
+        return self._set(cells["name"], cells["new"]) + (f" -Type {kind}" if kind else "")
+
+    def _gone(self, named: Named) -> str:
+        """Go to the key that a sentence names, and answer with what else it says."""
+        behind, before = _PLACE.sub("", named.behind), _LEADS_TO.sub(" ", named.before)
+        path, _, name = named.key.rpartition("\\")
+        self.go(named.key)
+        spoken = _parts(before)
+        others = [each for each in _names(spoken) if each.lower() not in _BUTTONS]
+        last = next((each.said for each in reversed(spoken) if each.said in _VERBS), "")
+        if path and not others and last in _DELETES | _RENAMES:
+            self.go(path)
+            return f"{before} {'' if self._here.values.get(name) else 'key'} `{name}` {behind}"
+        after = _parts(behind)[1:2]
+        sets = _SET_BEHIND.match(behind) and after and after[0].said not in VERBS
+        if path and not others and sets and self.tree.at(named.key.split("\\")) is None:
+            self.go(path)
+            return f"{before} `{name}` {behind}"
+        goes_on = _GOES_ON.match(behind) or (spoken and spoken[-1].said in _VERBS)
+        return f"{before} {behind}" if goes_on else f"{before} ; {behind}"
+
+    def _piece(self, piece: Sequence[Part], verb: str) -> list[str] | None:
+        """One of the things that a sentence lists; None: it could change something, and is not understood.
+
+        `verb`: what is done, which the piece before may have said: `change Port to 1 and Mode to 2`.
+        """
+        known = self._known
+        pivot = _pivot(piece, verb, known)
+        first = next((place for place, each in enumerate(piece[:pivot]) if each.said == verb), 0)
+        left, right = _names(piece[first:pivot], known), _names(piece[pivot + 1 :], known)
+        if "rename" in {each.said for each in piece} or (self.renames and verb in _PUTS):
+            return self._rename(left, right)
+        if verb in _PUTS and (right or self.chosen) and left:
+            turned = bool(right) and left[0].lower() in known and right[0].lower() not in known
+            name, data = (right[0] if right else self.chosen), left[0]
+            return [self._set(data, name) if turned else self._set(name, data)]
+        if verb in _DELETES:
+            return self._delete(left, piece)
+        if verb in _ADDS or self.makes or any(each.said in _TYPES for each in piece):
+            return self._make(piece, left, right, verb)
+        if right and (verb in _SETS or piece[pivot].said in _ARROWS):
+            return self._becomes(left, right, known, arrow=piece[pivot].said in _ARROWS)
+        if verb == "give" and len(left) == _PAIR:
+            return [self._set(*left)]
+        if verb in _CHOOSES | _SETS:
+            chosen = [name for name in left if name.lower() not in _BUTTONS]
+            self.chosen = chosen[0] if chosen else self.chosen
+            return [] if len(chosen) < _PAIR else None
+        changes = any(each.said in VERBS for each in piece) or any(name.lower() in known for name in left)
+        return None if changes else []
+
+    def _becomes(
+        self, left: Sequence[str], right: Sequence[str], known: Collection[str], *, arrow: bool
+    ) -> list[str] | None:
+        """`Port: 80 -> 8080`, `change the Port to 8080`; None: which word is the value is not known."""
+        names = [name for name in left if name.lower() in known] or list(left)
+        if not names and self.chosen:
+            names = [self.chosen]
+        if len(names) != 1 and not (arrow and len(names) == _PAIR):
+            return None
+        if right[0].lower() in _STATES and names[0].lower() not in known:
+            return None
+        return [self._set(names[0], right[0])]
+
+    def _make(self, piece: Sequence[Part], left: list[str], right: list[str], verb: str) -> list[str] | None:
+        """A new value or key, whose name and data may come later."""
+        said = {each.said for each in piece}
+        kind = next((_TYPES[each.said] for each in piece if each.said in _TYPES), "")
+        if verb in _ADDS or kind or not self.makes:
+            self.makes, self.chosen = kind or ("Key" if _KEYS & said else "New"), ""
+        elif _KEYS & said and self.makes == "New":
+            self.makes = "Key"
+        names = [name for name in left if name.lower() not in _BUTTONS]
+        if not names:
+            return []
+        if len(names) > 1 or self.makes == "New":
+            return None
+        makes, self.makes = self.makes, ""
+        if makes == "Key":
+            self.go(rf"{self.key}\{names[0]}")
+            return [f"New-Item -Path {self._path()}"]
+        self.chosen = names[0]
+        data = right[0] if right else "0" if makes.endswith("Word") else ""
+        return [f"{self._set(names[0], data)} -Type {makes}"]
+
+    def _rename(self, left: list[str], right: list[str]) -> list[str] | None:
+        """A new name, or what gets one with the next that is typed; None: what is typed is not said."""
+        if not right and not self.renames:
+            self.chosen, self.renames = (left[0] if left else self.chosen), True
+            return []
+        if not right and not left:
+            return None
+        old, new = (left[0] if right and left else self.chosen), (right or left)[0]
+        self.renames, self.chosen = False, new
+        if self._is_key(old):
+            path = self._path(old)
+            if not old or old.lower() == self.key.rpartition("\\")[2].lower():
+                self.key = "\\".join([*self.key.split("\\")[:-1], new])
+            return [f"Rename-Item -LiteralPath {path} -NewName {quoted(new)}"]
+        return [f"Rename-ItemProperty -LiteralPath {self._path()} -Name {quoted(old)} -NewName {quoted(new)}"]
+
+    def _delete(self, names: Sequence[str], piece: Sequence[Part]) -> list[str] | None:
+        name = names[0] if names else self.chosen
+        if len(names) > 1 or (not name and not _KEYS & {each.said for each in piece}):
+            return None
+        if self._is_key(name) or _KEYS & {each.said for each in piece}:
+            return [f"Remove-Item -LiteralPath {self._path(name)} -Recurse"]
+        if not self._here.values.get(name) and "value" not in {each.said for each in piece} and not self.chosen:
+            return None
+        return [f"Remove-ItemProperty -LiteralPath {self._path()} -Name {quoted(name)}"]
+
+    @property
+    def _here(self) -> KeyTree:
+        """What stands in the key, as far as it is known."""
+        return self.tree.at(self.key.split("\\")) or EMPTY
+
+    @property
+    def _known(self) -> set[str]:
+        """The names in it, in small letters."""
+        return {name.lower() for names in (self._here.values, self._here.keys) for name, _ in names}
+
+    def _is_key(self, name: str) -> bool:
+        return not name or name.lower() == self.key.rpartition("\\")[2].lower() or self._here.keys.get(name) is not None
+
+    def _path(self, name: str = "") -> str:
+        """The key, or one below it, for PowerShell."""
+        below = "" if not name or name.lower() == self.key.rpartition("\\")[2].lower() else f"\\{name}"
+        return quoted(f"HKLM:\\{self.key}{below}")
+
+    def _set(self, name: str, data: str) -> str:
+        return f"Set-ItemProperty -LiteralPath {self._path()} -Name {quoted(name)} -Value {quoted(data)}"
+
+
+def _parts(text: str) -> list[Part]:
+    return [
+        Part(found["quoted"] or "", True) if found["quoted"] is not None else Part(found[0])
+        for found in _PART.finditer(text)
+    ]
+
+
+def _pieces(parts: Sequence[Part]) -> Iterator[Sequence[Part]]:
+    """What a sentence lists, between its commas and `and`."""
+    begin = 0
+    for place, part in enumerate((*parts, Part(","))):
+        behind = parts[place + 1].said if place + 1 < len(parts) else ""
+        apart = part.said in _ARROWS and (place == begin or behind in _ARROWS | _BETWEEN | _VERBS)
+        if part.said in _BETWEEN or apart:
+            if place > begin:
+                yield parts[begin:place]
+            begin = place + 1
+
+
+def _pivot(piece: Sequence[Part], verb: str, known: Collection[str]) -> int:
+    """The sign or word behind which the new data stands, or for `enter 8080 for Port` the value; else the end."""
+    arrows = [place for place, each in enumerate(piece) if each.said in _ARROWS]
+    if arrows:
+        return arrows[-1]
+    for place, each in enumerate(piece):
+        if each.said in (_INTO if verb in _PUTS else _TO) and _names(piece[place + 1 :], known):
+            return place
+    if any(each.text.lower() in known for each in piece):
+        return next((place for place, each in reversed(list(enumerate(piece))) if each.said in _LOOSELY), len(piece))
+    return len(piece)
+
+
+def _names(parts: Iterable[Part], known: Collection[str] = ()) -> list[str]:
+    """The words that are names or data: what is quoted, or no other word; nothing behind `from`."""
+    found: list[str] = []
+    for each in parts:
+        if each.said == "from":
+            break
+        if (
+            each.quoted
+            or each.said in known
+            or not (each.said in _FILLS | _VERBS | _TYPES.keys() or re.fullmatch(r"\W", each.text))
+        ):
+            found.append(each.text)
+    return found

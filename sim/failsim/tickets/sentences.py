@@ -1,0 +1,341 @@
+"""A sentence of a ticket as a whole: its condition, the commands in it, and whether it is for another case."""
+
+from __future__ import annotations
+
+import re
+from itertools import pairwise
+
+from msgspec.structs import replace
+
+from failsim.tickets.clause_handlers import NEVER, Steps
+from failsim.tickets.clauses import clauses, whole
+from failsim.tickets.cluster_actions import acted, done, repeated
+from failsim.tickets.command_text import does
+from failsim.tickets.context import OTHER_CASE, UNSURE, Notes
+from failsim.tickets.current_node import Placing
+from failsim.tickets.entities import Thing, tokens
+from failsim.tickets.items import LIKE_A_COMMAND, Claim, Left, begins, changing
+from failsim.tickets.layout import CODE, spoken
+from failsim.tickets.lexicon import words_of
+from failsim.tickets.node_mentions import nodes_of
+
+_IF = [
+    re.compile(pattern, re.IGNORECASE | re.DOTALL)
+    for pattern in (
+        r"\W*(?:only\s+)?(?P<how>if|in case|should|unless)\s(?P<state>[^,:]+?)"
+        r"(?:(?:,\s*(?:then\s+)?|:\s*|\s+then\s+)(?P<rest>\w.*)|:)",
+        r"(?P<rest>\W*\w[^,]*?),?\s+(?:but\s+)?(?:only\s+)?(?P<how>if|in case|unless)\s(?P<state>[^,:.]+)\W*",
+    )
+]
+_ELSE = re.compile(r"\W*(?:otherwise|else|if not)\b\W*(?P<rest>\w.*)", re.IGNORECASE | re.DOTALL)
+_HYPHENED = re.compile(r"\b(right|double|left)[ -]?click", re.IGNORECASE)
+_EMPHASIS = re.compile(r"\*{1,3}|(?<!\w)_{1,2}(?=\w)|(?<=[\w.])_{1,2}(?!\w)")
+_FORBIDS = re.compile(
+    r"\b(?:do not|don't|never|instead of|rather than)\b"
+    r"(?:\s+(?:ever|just|simply|try|to|run|running|use|using|type|execute|call|issue|enter|with|the|this|old|command))*"
+    r"(?:(?:\s+(?!and\b|but\b|forget\b)\w+)+\s+(?:with|using|via|by))?[\s:`\"']*(?:n?or[\s`]*)*\Z",
+    re.IGNORECASE,
+)
+"""What stands before a command that nobody is to type."""
+
+_NOT_YET = re.compile(r"\b(?:before|until|unless|without|yet|except|only|twice|than once)\b", re.IGNORECASE)
+"""What makes of a prohibition the time or the way to do it."""
+
+_ENDS = re.compile(r"(?:[.,;]|\s(?:and|then)\b)+\s+", re.IGNORECASE)
+_ELSEWHERE = re.compile(r"[^`]*\b(?:on|to)\s", re.IGNORECASE)
+"""Where that ends which is said of one command, and how the next may get a place of its own."""
+
+_LATER = re.compile(
+    r"(?:[.,;]|\sand)+\s+(?=(?:then|next|afterwards|after that|finally|repeat|log|rdp|connect|sign)\b)(?!.*\bfirst\b)",
+    re.IGNORECASE,
+)
+_BEFOREHAND = re.compile(
+    r"\W*(?:before(?:hand|\s+you\s+(?:begin|start)|\s+the\s+change)|pre-?(?:requisite|condition|work|step)|preparation)",
+    re.IGNORECASE,
+)
+_PERHAPS = re.compile(
+    r"\W*(?:only\s+)?(?:if|unless|in case)\b"
+    r"(?![^,:]*\b(?:well|fine|good|ok|okay|green|succe\w+|work\w*|ready|approved|no|nothing|without)\b)"
+    r"|\W*(?:optional(?:ly)?|alternatively|later)\b",
+    re.IGNORECASE,
+)
+"""What makes a command depend on something else than that all goes well."""
+
+_EXAMPLE = re.compile(r"[^`]*\b(?:examples?|for (?:your )?(?:reference|information)|syntax)\b", re.IGNORECASE)
+"""What may only show a command. An edit is judged all the same; a start or a move that nobody makes may hide a loss."""
+
+_SOONER = re.compile(r"[^.;]*\b(?:after|once|first)\b(?!\s+(?:that|this|which)\b)[^.,;]*", re.IGNORECASE)
+"""What stands between a command and one that is typed before it."""
+
+_THE_CHANGE = re.compile(
+    r"(?:implementation|deployment|change|fix|resolution|solution|workaround)(?:\s+(?:plan|steps))?\s*(?::|\Z)",
+    re.IGNORECASE,
+)
+"""How the part is headed that is carried out, whatever stands above it."""
+
+_LEADS = words_of("follows following below this these run type use undo roll rollback revert restore back")
+"""Words with which a sentence points to the commands below it."""
+
+_BACK_OUT = re.compile(
+    r"\W*(?:\d[\d.]*\s+)?(?:roll[- ]?back|back[- ]?out|fall[- ]?back|undo|reversion|contingency|troubleshooting"
+    r"|(?:recovery|emergency)(?!\s+(?!plan|step|procedure|instruction|roll|back|if|in case)\w))\b"
+    r"(?:(?:[^.]|\.(?=\d))*|[^.:]*:.*)\Z",
+    re.IGNORECASE,
+)
+_WIKI_HEADING = re.compile(r"\Ah[1-6]\.\s+")
+_BAD = re.compile(
+    r"\W*(?:the\s+)?(?:bad|wrong|incorrect|old)(?:\s+(?:way|example|order|procedure))?\W*"
+    r"|\W*(?:don't|do not)(?:\s+do\s+this)?\W*",
+    re.IGNORECASE,
+)
+"""How an example is headed that nobody is to follow."""
+
+_PLAN = re.compile(
+    r"\W*(?:\d[\d.]*\s+)?[a-z]+(?:[- ]?(?:back|out))?(?:\s+(?:plan|steps?|procedures?|instructions?))?"
+    r"\s*(?:[:(\u2013-].*)?\Z",
+    re.IGNORECASE,
+)
+"""How a plan for a failure is headed, unlike an instruction to roll something back."""
+
+_IN_CASE = re.compile(
+    r"(?![^,:]*\b(?:(?:no|nothing|without|not)\s+(?:\w+\s+){0,2}?(?:error|fail|problem|trouble|wrong)|already|yet))"
+    r"\W*(?:only\s+)?(?:if|in case|should|when(?!.*\b(?:not|no longer)\s+(?:running|online|up)\b))\b.*"
+    r"\b(?:fail(?!\w*[\s-]+(?:[\w-]+\s+){0,5}?over\b|over)\w*"
+    r"|errors?|wrong|problems?|trouble|not|cannot|can't|doesn't|undo|roll)\b",
+    re.IGNORECASE,
+)
+_TO_UNDO = re.compile(
+    r"\W*to\s+(?:undo|revert|roll\s?back|back\s?out)(?:\s+(?:it|this|th(?:e|is) change))?\s*[,:]", re.IGNORECASE
+)
+_FAILURE = re.compile(
+    r"[^,:`]*(?:\b(?:fail(?!\w*[\s-]*over)\w*|errors?|wrong|problems?|trouble|undo|roll)"
+    r"|(?:not|n't)\s+(?:\w+\s+)?(?:start|come|work|respond|answer|connect|succe|help|reach|recover)\w*(?<!working))\b"
+    r"|.*\b(?:undo|revert|roll[- ]?back|back[- ]?out)\b",
+    re.IGNORECASE,
+)
+"""A case that does not come about while all goes well, unlike `if it is not set`."""
+
+_NO_PLAN = re.compile(r"[^:]*:\W*(?:none|no|not|nothing|n/a)\b", re.IGNORECASE)
+_SYMPTOMS = re.compile(r"[#\s]*(?:symptoms?|causes?)\W*", re.IGNORECASE)
+"""The heading of a part that has nobody do anything."""
+
+_OPTION = re.compile(r"\W*(?:option|alternative|variant|possibility)\s+(?:[A-Z]|\d)\b\W*", re.IGNORECASE)
+"""What is done in one of several ways."""
+
+
+def _commands_in(text: str) -> list[str]:
+    return [code.strip() for code in CODE.findall(text) if begins(code)] or spoken(_EMPHASIS.sub("", text))
+
+
+class Sentences:
+    """`plan_end`: the line behind the plan for a failure; `told`: this part has nobody do anything.
+
+    `introduces`: the line of the last sentence; `condition_before`: its condition, which `otherwise` denies.
+    """
+
+    def __init__(self, notes: Notes, placing: Placing, steps: Steps) -> None:
+        self.notes, self.page, self.names = notes, notes.page, notes.names
+        self.placing, self.steps = placing, steps
+        self.plan_end = self.introduces = 0
+        self.told = False
+        self.condition_before: tuple[Claim, ...] = ()
+
+    def sentence(self, at: int, text: str, *, marked: bool) -> None:
+        """What a line says. A condition holds for its sentence, and for the commands that this introduces."""
+        parts = re.split(r"(?<=[.!?;])\s+(?=[A-Z])", whole(text))
+        ifs = [found for each in _IF for part in parts if (found := each.fullmatch(part)) is not None]
+        if not any(self.conditions(at, found) for found in ifs):
+            case = next((place for place, part in enumerate(parts) if _IN_CASE.match(part)), 0)
+            parts = [whole(text)] if case == 0 else [" ".join(parts[:case]), " ".join(parts[case:])]
+        for part in parts:
+            self.say(at, part, marked=marked)
+            self.condition_before = self.notes.given
+            self.notes.given = self.notes.given if part.rstrip().endswith(":") else ()
+        self.introduces = at
+
+    def say(self, at: int, text: str, *, marked: bool) -> None:
+        """What a sentence says: where, what, or that what follows is for another case."""
+        text = self.condition(at, _HYPHENED.sub(r"\1-click", text))
+        plain = _EMPHASIS.sub("", text)
+        if self.begins_a_plan(at, plain):
+            self.notes.spare(at, plain)
+            return
+        if _OPTION.match(plain):
+            self.notes.leave(at, "the ticket offers alternatives, and it is unclear which one is used")
+            return
+        below = self.page.is_marked_heading(at) and at < self.plan_end
+        heads = self.page.is_heading(at) or _THE_CHANGE.match(plain) is not None
+        if self.notes.not_run == "section" and (marked or below or not heads):
+            return
+        self.notes.not_run = None
+        if self.page.is_title(at) or self.page.is_marked(at) or _THE_CHANGE.match(plain):
+            self.told = _SYMPTOMS.fullmatch(plain) is not None
+        if heads and not _commands_in(text):
+            self.heading(at, plain)
+        if _IN_CASE.match(plain) or _TO_UNDO.match(plain):
+            self.in_case(at, plain)
+        elif why := self.unsure(at, text):
+            self.notes.leave(at, why)
+        elif self.told:
+            self.notes.aside(at, plain)
+        elif _commands_in(text):
+            text, later = self.up_to_the_last(text)
+            for part in self.by_nodes(text):
+                self.typed(at, part)
+            self.steps.window(at, _EMPHASIS.sub("", later))
+        elif self.is_headline(at, plain):
+            self.place(plain)
+            self.notes.aside(at, plain)
+        elif LIKE_A_COMMAND.match(plain):
+            self.notes.take(at, plain)
+        elif changing(plain):
+            self.notes.out.append(Left(at + 1, plain.strip(), UNSURE, self.notes.given))
+        else:
+            self.steps.window(at, plain)
+
+    def unsure(self, at: int, text: str) -> str:
+        """Why the commands of a sentence, or those that it introduces, may not be typed in their turn; else empty."""
+        below = self.page.behind(at) if text.rstrip("* ").endswith(":") else ""
+        if (_PERHAPS.match(text) and changing(f"{text}\n{below}")) or (changing(below) and _FORBIDS.search(text)):
+            return UNSURE
+        if _EXAMPLE.match(text) and any(map(done, (below, *CODE.findall(text)))):
+            return UNSURE
+        codes = (code for code in CODE.finditer(text) if changing(code[1]))
+        turned = any(_SOONER.fullmatch(text, one.end(), other.start()) for one, other in pairwise(codes))
+        return "the order of the commands in this sentence is unclear" if turned else ""
+
+    def heading(self, at: int, text: str) -> None:
+        """Name a part that is to be done before those above it."""
+        late = _BEFOREHAND.match(text) and changing(self.notes.every)
+        if late and any(map(changing, self.page.lines[at : self.page.end_of(at)])):
+            self.notes.leave(
+                at,
+                "this heading suggests that its steps run before the steps above it; "
+                "list the steps in the order they run",
+            )
+
+    def begins_a_plan(self, at: int, text: str) -> bool:
+        """Take the heading of what nobody follows while all goes well; false: it is none."""
+        heading, text = self.page.is_marked_heading(at), _WIKI_HEADING.sub("", text)
+        said = text.lstrip("# ")
+        if not ((heading and _BAD.fullmatch(said)) or (_BACK_OUT.match(said) and (heading or _PLAN.match(text)))):
+            return False
+        one_step = self.page.is_marked(at) and re.search(r":\s*\w.*[^:\s]\s*\Z", text) is not None
+        self.notes.not_run = "step" if not heading and (one_step or self.page.is_in_a_form(at)) else "section"
+        self.plan_end = self.page.end_of(at)
+        self.notes.plan = range(at, self.sure_end(at, text))
+        return True
+
+    def sure_end(self, at: int, text: str) -> int:
+        """The line from which on a command may be part of the change again, behind the heading of a plan."""
+        if _NO_PLAN.match(text):
+            return at
+        if self.page.is_marked(at):
+            return next(filter(self.page.is_marked, range(self.plan_end, len(self.page))), len(self.page))
+        if self.page.is_marked_heading(at) or not re.search(r":(?!.*\b(?:follow|below))\s*\w.*[^:\s]\s*\Z", text):
+            return self.steps_go_on(at)
+        apart = (line for line in range(at + 1, len(self.page)) if self.page.at(line) and not self.page.at(line - 1))
+        return next((line for line in apart if not self.page.is_code(line)), len(self.page))
+
+    def steps_go_on(self, at: int) -> int:
+        """The line in which the steps above a plan are counted on, behind commands of the plan that have no number."""
+        page = self.page
+        step = next(filter(page.is_marked, range(at + 1, len(page))), len(page))
+        counted_on = page.number(step + 1) == page.number(at) + 1 > 1
+        return step if counted_on and any(map(changing, page.lines[at:step])) else len(page)
+
+    def in_case(self, at: int, text: str) -> None:
+        """Take a sentence for the case that something fails, and with it the commands below, if it leads to them."""
+        case, *others = re.split(r"(?<=[.!;])\s+", text)
+        self.notes.aside(at, f"{case} {OTHER_CASE}")
+        fails = _FAILURE.match(case) is not None
+        self.notes.plan = range(at + 1, len(self.page) if fails else at)
+        if fails:
+            self.notes.hear(case)
+        for part in others:
+            self.notes.doubt(at, part, "")
+        words = re.findall(r"[a-z]+", text.split(",", 1)[-1].lower())
+        leads = any(word in _LEADS or does(word, self.page.behind(at)) for word in words)
+        self.notes.not_run = "step" if leads or not text.rstrip().endswith((".", "!")) else None
+
+    def up_to_the_last(self, text: str) -> tuple[str, str]:
+        """A text with commands, and what it has done behind the last of them: `..., then log on to DB1`."""
+        last = max((code.end() for code in CODE.finditer(text) if begins(code[1])), default=len(text))
+        later = _LATER.search(text, last)
+        return (text, "") if later is None else (text[: later.start()], text[later.end() :])
+
+    def by_nodes(self, text: str) -> list[str]:
+        """A text with commands, cut behind each of them where it names several places."""
+        codes = [code for code in CODE.finditer(text) if begins(code[1])]
+        ends = (_ENDS.search(text, one.end(), other.start()) for one, other in pairwise(codes))
+        parts = [text[first:after] for first, after in pairwise((0, *(end.end() for end in ends if end), len(text)))]
+        places = {nodes_of(CODE.sub("", part), self.names) for part in parts} - {()}
+        return parts if len(places) > 1 or any(_ELSEWHERE.match(part) for part in parts[1:]) else [text]
+
+    def place(self, text: str) -> None:
+        """Take up where its sentences have things typed."""
+        for part in re.split(r"(?<=[.!?;])\s+", CODE.sub("", text)):
+            self.placing.place(part)
+
+    def typed(self, at: int, text: str) -> None:
+        """Sentences with commands in them, which are typed unless they are forbidden."""
+        plain, codes, before = _EMPHASIS.sub("", text), _commands_in(text), self.notes.where
+        self.place(plain)
+        around = clauses(CODE.sub("", plain).partition(codes[0])[0])
+        if not NEVER.search(plain):
+            for part in around:
+                self.steps.beside(at, part, "\n".join(codes))
+            for code in codes:
+                self.notes.take(at, code)
+            if len(self.notes.where) > 1:  # `on both nodes run ...` says it of this command
+                self.notes.where = before
+        elif not _NOT_YET.search(plain) and all(
+            _FORBIDS.search(CODE.sub("", plain.partition(code)[0])) for code in codes
+        ):
+            for part in around:
+                self.notes.doubt(at, _FORBIDS.sub("", part.rstrip(" .!")), "")
+            self.notes.hear("\n".join(codes))
+            self.notes.aside(at, plain)
+        else:
+            self.notes.out.append(Left(at + 1, plain.strip(), UNSURE))
+
+    def condition(self, at: int, text: str) -> str:
+        """Take the condition of a sentence, `if the role is on DB1, ...`, and answer with the rest."""
+        before, self.notes.given = self.notes.given or self.condition_before, ()
+        otherwise = _ELSE.match(text)
+        if otherwise is not None and len(before) == 1:
+            self.notes.given = (replace(before[0], denied=not before[0].denied),)
+            return otherwise["rest"]
+        found = next(filter(None, (each.fullmatch(text) for each in _IF)), None)
+        claims = () if found is None else self.conditions(at, found)
+        denied = found is not None and found["how"].lower() == "unless"
+        if found is None or not claims or (denied and len(claims) > 1):
+            return text
+        self.notes.given = tuple(replace(each, denied=each.denied is not denied) for each in claims)
+        self.notes.about = tuple(each.thing for each in claims)
+        there = tuple(each.node for each in self.notes.given if each.node and not each.denied)
+        if there and re.search(r"\b(?:there|here|on it|that node)\b", found["rest"] or "", re.IGNORECASE):
+            self.notes.where = there[:1]
+        return found["rest"] or ""
+
+    def conditions(self, at: int, found: re.Match[str]) -> tuple[Claim, ...]:
+        """What is to be so; `there` is the node that the rest of the sentence names."""
+        things = tokens(found["rest"] or "", self.names)
+        node = next((each.name for each in things if isinstance(each, Thing) and each.kind == "Node"), None)
+        state = _EMPHASIS.sub("", found["state"])
+        state = state if node is None else re.sub(r"\bthere\b", f"on {node}", state, flags=re.IGNORECASE)
+        about = tuple(each for each in things if isinstance(each, Thing) and each.kind != "Node")
+        return tuple(self.notes.claims(at, state, about))
+
+    def is_headline(self, at: int, text: str) -> bool:
+        """Whether the first line only says what the steps below it do, or where."""
+        if not self.page.is_first(at) or self.page.is_marked(at):
+            return False
+        below = self.page.lines[at + 1 :]
+        steps = any(map(self.page.begins_a_part, range(at + 1, len(self.page))))
+        roles = [Thing("Group", name) for name in self.names.groups[:1]]
+        acts = acted(text, self.names, roles)
+        if acts is None:
+            where = re.search(r"\bsteps\b", text, re.IGNORECASE) is not None and nodes_of(text, self.names) != ()
+            return steps and (where or self.page.is_title(at) or not text.rstrip().endswith("."))
+        return steps and repeated(acts, "\n".join(below))

@@ -1,0 +1,97 @@
+"""The tables of a ticket: steps with their nodes, values with their new data, the fields of a form."""
+
+from __future__ import annotations
+
+import re
+
+from failsim.tickets.clause_handlers import Steps
+from failsim.tickets.context import Notes
+from failsim.tickets.items import Left, Said, begins, changing
+from failsim.tickets.layout import spoken
+from failsim.tickets.node_mentions import nodes_of, only_says_where
+from failsim.tickets.registry_edits import columns_of, named_key, without_key
+from failsim.tickets.sentences import Sentences
+
+_FIELD = 2
+"""Cells of a row that are a field and what it holds."""
+
+_PLACE = 4
+"""Words that a cell has at most which says where: `FIN01, FIN02`, `the active node`."""
+
+_BACK_OUT = re.compile(r"(?:roll|back|fall)[- ]?(?:back|out)|undo|revert", re.IGNORECASE)
+_DITTO = re.compile(r"(?:same|ditto|as above)\b.*|\"|", re.IGNORECASE)
+
+
+class Tables:
+    """`heads`: those of the last table; `columns`: what they hold; `above`: the nodes that each has named last."""
+
+    def __init__(self, notes: Notes, steps: Steps, sentences: Sentences) -> None:
+        self.notes, self.page, self.names = notes, notes.page, notes.names
+        self.steps, self.sentences = steps, sentences
+        self.columns: list[str] = []
+        self.heads: list[str] = []
+        self.above: dict[int, tuple[str, ...]] = {}
+
+    def place(self, cell: str) -> tuple[str, ...]:
+        """The nodes of a cell that says where."""
+        short = len(cell.split()) <= _PLACE and not begins(cell)
+        return nodes_of(f"On {cell}", self.names) if short or only_says_where(cell, self.names) else ()
+
+    def nodes(self, cells: list[str]) -> tuple[str, ...]:
+        """Where a row is done; an empty cell, or `same`, says what the one above it does."""
+        self.above = {
+            column: self.above.get(column, ()) if _DITTO.fullmatch(cell) else self.place(cell)
+            for column, cell in enumerate(cells)
+        }
+        named = [node for cell in cells for node in self.place(cell)]
+        return tuple(dict.fromkeys(named or (node for each in self.above.values() for node in each)))
+
+    def row(self, at: int, cells: list[str]) -> None:
+        """A row of a table: a node in one cell, a command in another, or a value in one and its data in the next."""
+        below = self.page.at(at + 1)
+        if re.fullmatch(r"[\s|:-]+", below) and "-" in below:
+            self.heads, self.columns, self.above = cells, columns_of(cells), {}
+            return
+        if not self.page.at(at - 1):
+            self.heads, self.above = [], {}
+        heads = self.heads if len(self.heads) == len(cells) else [""] * len(cells)
+        before, self.notes.where = self.notes.where, self.nodes(cells) or self.notes.where
+        edit = None if any(map(begins, cells)) else self.notes.editor.row(dict(zip(self.columns, cells, strict=False)))
+        if edit is not None:
+            last = self.notes.out[-1] if self.notes.out else None
+            if isinstance(last, Said) and last.clause.rstrip().endswith(":"):
+                self.notes.out.pop()  # `Change these values:`
+            self.notes.take_edit(at, edit)
+            self.notes.where = before
+            return
+        if (
+            len(cells) > 1
+            and not any(map(begins, cells))
+            and any(named_key(cell) and not without_key(cell).strip() for cell in cells)
+        ):
+            self.notes.out.append(
+                Left(
+                    at + 1,
+                    self.page.step(at),
+                    "it is unclear which table cell is the value name and which is the new data",
+                    self.notes.given,
+                )
+            )
+        if len(cells) == _FIELD and not any(map(begins, cells)) and len(cells[0].split()) < _PLACE:
+            self.steps.window(at, f"{cells[0]}: {cells[1]}")
+            self.notes.where = before
+            return
+        for head, cell in zip(heads, cells, strict=True):
+            if _BACK_OUT.match(head) and changing(cell):
+                self.notes.spare(at, cell)
+            elif begins(cell):
+                self.notes.take(at, cell, self.place(head) or None)
+            elif spoken(cell):
+                self.sentences.say(at, cell, marked=True)
+            elif not self.place(cell) and any(map(begins, cells)):
+                self.steps.beside(at, cell, "\n".join(cells))
+            elif not self.place(cell) and (
+                len(cells) == 1 or len(cell.split()) > 1
+            ):  # one word is what the row is called
+                self.steps.window(at, cell)
+        self.notes.where = before

@@ -1,0 +1,142 @@
+r"""What a terminal shows besides what was typed: where it stands, how the cluster was, and what went wrong.
+
+Sources:  recorded output of `hostname`, of cluster.exe and of the cluster's cmdlets; what sshd and a local account's
+          profile show in a prompt; the messages of Windows for an access that is denied.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+
+from failsim.commands.arguments import Names, find
+from failsim.commands.hints import PROMPT
+from failsim.commands.transcript import Typed, begins_a_command
+from failsim.tickets.entities import Thing
+from failsim.tickets.lexicon import words_of
+
+ASKS_WHERE = re.compile(
+    r"(?:hostname(?:\.exe)?|(?:echo\s+)?(?:%computername%|\$env:computername)"
+    r"|\[(?:System\.)?Environment\]::MachineName)\s*",
+    re.IGNORECASE,
+)
+SHELL = re.compile(
+    r"""(?:ssh(?:\.exe)?\s+(?:-\w\s+\S+\s+)*(?:[\w.\\-]+@)?(?P<ssh>[a-z][\w.-]*)
+    | psexec(?:64)?(?:\.exe)?\s+(?:-\w+\s+)*\\\\(?P<psexec>[\w.-]+)\s+(?:-\S+\s+)*(?:cmd|powershell|pwsh)(?:\.exe)?
+    | mstsc(?:\.exe)?\s+(?:/\w+\s+)*/v:(?P<mstsc>[\w.-]+)(?:\s+/\w+)*
+    | winrs(?:\.exe)?\s+[-/]r:(?P<winrs>[\w.-]+)\s+(?:cmd|powershell|pwsh)(?:\.exe)?)\s*""",
+    re.IGNORECASE | re.VERBOSE,
+)
+"""A shell on another machine, in which one types on until `exit`."""
+
+_PROFILE = re.compile(r"\s*(?:PS\s+)?[A-Z]:\\Users\\[^\\>]+\.(?P<node>[\w-]+)[\\>]", re.IGNORECASE)
+"""The prompt of an account of the machine itself, whose profile is named after it where the domain has one, too."""
+
+_PROGRAM = re.compile(r"\"?[\w.\\:-]{2,}\"?(?:\s|\Z)")
+"""How a program is called that may be anybody's."""
+
+_PRINTED = re.compile(
+    r"\s*(?:HKEY_\w+\\.*|\S.*\s{2,}REG_[A-Z_]+\b.*|The operation completed successfully\."
+    r"|The .{1,60} service (?:is (?:starting|stopping)\.|was (?:started|stopped) successfully\.)|[A-Z].*\w\.\.\."
+    r"|.* exited on \S+ with error code \d+\.)\s*",
+)
+"""What commands print on a line of its own."""
+
+_RULE = re.compile(r"\s*-{2,}(?:\s+-{2,})*\s*")
+"""The line below the headings of a table."""
+
+_PROPERTY = re.compile(r"\s*[A-Za-z]\w*\s*:(?=\s)")
+"""A line of what an object has, all of them with the colon in one place."""
+
+_STARS = re.compile(r"\s*\*{10,}\s*")
+"""What stands above and below the head of a transcript."""
+
+_TROUBLE = re.compile(r"\s*(?:[\w-]+|&) : \S.*")
+_IN_TROUBLE = re.compile(r"\s*(?:At (?:line:\d+|.*:\d+) char:\d+|\+ .*)")
+"""How PowerShell tells an error: what failed, where, and the command again."""
+
+_REFUSED = re.compile(
+    r"\s*(?:ERROR:|System error \d+ has occurred|\[SC\] \w+ FAILED|Access is denied"
+    r"|Requested registry access is not allowed|Couldn't access|The system cannot find)",
+    re.IGNORECASE,
+)
+UNKNOWN = re.compile(r"(?:.* : The term )?'(?P<name>.*)' is not recognized", re.IGNORECASE)
+"""What was typed is no command, as whoever typed it has read."""
+_OWNERS, _STATES = words_of("ownernode node"), words_of("state status")
+_THINGS = {"group": "Group", "resource": "Resource", "node": "Node"}
+_SAID = {"up": "Online", "online": "Online", "down": "Offline", "offline": "Offline", "paused": "Paused"}
+
+
+def tells(lines: Sequence[str]) -> bool:
+    """Whether there is more to a session than what was typed."""
+    for above, line in pairwise(["", *lines]):
+        prompt = PROMPT.match(above)
+        typed = "" if prompt is None else above[prompt.end() :].strip()
+        if typed and not begins_a_command(Typed(typed, [(0, 1, 1)])) and _PROGRAM.match(typed):
+            return True
+        if _PROFILE.match(line) or ASKS_WHERE.fullmatch(typed) or SHELL.fullmatch(typed):
+            return True
+        if _RULE.fullmatch(line) or echoes(line):
+            return True
+    return False
+
+
+def placed(prompt: re.Match[str], names: Names) -> str | None:
+    """The node that a prompt names."""
+    profile = _PROFILE.match(prompt[0])
+    return find(prompt["node"] or (profile["node"] if profile is not None else ""), names.nodes)
+
+
+def session(typed: str) -> str:
+    """What was typed; a shell on another machine as the session that it is."""
+    found = SHELL.fullmatch(typed)
+    return typed if found is None else f"Enter-PSSession {next(filter(None, found.groups()))}"
+
+
+def refused(line: str) -> bool:
+    """Whether a line says that a command has failed."""
+    return _REFUSED.match(line) is not None or _TROUBLE.fullmatch(line) is not None
+
+
+def echoes(line: str) -> bool:
+    """Whether a line is part of an error, which may show the command again."""
+    return refused(line) or _IN_TROUBLE.match(line) is not None
+
+
+def behind(lines: Sequence[str], at: int) -> int:
+    """The line behind what a command has printed from here on; the same: that is no output."""
+    if _PRINTED.fullmatch(lines[at]):
+        return at + 1
+    if _STARS.fullmatch(lines[at]):
+        return next((end + 1 for end in range(at + 1, len(lines)) if _STARS.fullmatch(lines[end])), at + 1)
+    ends = next((end for end in range(at, len(lines)) if not lines[end].strip()), len(lines))
+    colons = [found and found.end() for found in map(_PROPERTY.match, lines[at : at + 2])]
+    if len(colons) > 1 and colons[0] and colons[0] == colons[1]:
+        return ends
+    tabled = at + 1 < ends and _RULE.fullmatch(lines[at + 1])
+    return ends if tabled or any(map(_IN_TROUBLE.match, lines[at:ends])) else at
+
+
+def states(lines: Sequence[str], at: int, names: Names) -> Iterator[tuple[int, Thing, str, str]]:
+    """What a table of the cluster says: the line, the role, resource or node, its state and its owner, if known."""
+    if at + 1 >= len(lines) or not _RULE.fullmatch(lines[at + 1]):
+        return
+    starts = [found.start() for found in re.finditer(r"-{2,}", lines[at + 1])]
+    heads = [head.lower() for head in _cells(lines[at], starts)]
+    of = {"Group": names.groups, "Resource": names.resources, "Node": names.nodes}
+    for line in range(at + 2, behind(lines, at)):
+        cells = _cells(lines[line], starts)
+        kinds = [_THINGS[heads[0]]] if heads[0] in _THINGS else list(of)
+        named = ((kind, find(cells[0], of[kind])) for kind in kinds)
+        thing = next((Thing(kind, name) for kind, name in named if name is not None), None)
+        said = dict(zip(heads[1:], cells[1:], strict=False))
+        state = next((_SAID.get(text.lower(), "") for head, text in said.items() if head in _STATES), "")
+        owner = next((find(text, names.nodes) for head, text in said.items() if head in _OWNERS), None)
+        if thing is not None and (state or owner):
+            yield line, thing, state, owner or ""
+
+
+def _cells(line: str, starts: Sequence[int]) -> list[str]:
+    """What stands in the columns that begin there."""
+    return [line[start:end].strip() for start, end in pairwise([*starts, len(line) + 1])]

@@ -1,0 +1,154 @@
+"""The verbs of change procedures in all their forms, and who does what: `Tom stopped it` has it stopped."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from enum import Enum, auto
+
+from msgspec import Struct
+
+from failsim.tickets.lexicon import CHANGES, DOUBLED, IRREGULAR, RUNS, words_of
+
+
+class Does(Enum):
+    """What is done to something: what runs is started, stopped or moved, what it is set up with is changed."""
+
+    RUNS = auto()
+    CHANGES = auto()
+
+
+class Verb(Struct, frozen=True):
+    """`base`: as an instruction has it; `form`: `base`, `s`, `past` or `ing`."""
+
+    base: str
+    form: str
+    does: Does
+
+
+def conjugated(base: str) -> Iterator[tuple[str, str]]:
+    yield base, "base"
+    sibilant, vowel = base.endswith(("sh", "ch", "x", "s", "o")), base.endswith("y") and base[-2] not in "aeiou"
+    yield (f"{base[:-1]}ies" if vowel else f"{base}es" if sibilant else f"{base}s"), "s"
+    stem = base[:-1] if base.endswith("e") else base + base[-1] if base in DOUBLED else base
+    past = IRREGULAR.get(base) or (f"{base[:-1]}ied" if vowel else f"{stem}ed",)
+    yield from ((form, "past") for form in past if form != base)
+    yield f"{stem}ing", "ing"
+
+
+def forms_of(base: str) -> frozenset[str]:
+    """A verb in all its forms, without which each is."""
+    return frozenset(form for form, _ in conjugated(base))
+
+
+VERBS = {
+    form: Verb(base, kind, does)
+    for does, bases in ((Does.CHANGES, CHANGES), (Does.RUNS, RUNS))
+    for base in sorted(bases)
+    for form, kind in reversed(list(conjugated(base)))
+}
+"""By each of their forms."""
+
+_SUBJECTS = words_of("""
+    i we you they he she and or then to please kindly must should will would can could shall may might let
+""")
+_STARTS = words_of("""
+    , ; : . ! > ( ) - first now next finally also just afterwards therefore simply again not n't
+""")
+_NOUN_BEFORE = words_of("""
+    the a an no any this that next last of per each every our your my his her its their another
+""")
+_OBJECT = words_of("the a an it them all both this that his her its your our every each")
+
+
+def verbs_of(words: Iterable[object]) -> Iterator[tuple[int, Verb]]:
+    """Where the words have verbs, without the nouns that are written alike: `no restart`, `the monthly updates`.
+
+    What is no text among the words is something of the cluster.
+    """
+    words = list(words)
+    for place, word in enumerate(words):
+        verb = VERBS.get(word) if isinstance(word, str) else None
+        if verb is None or (word == "start" and words[place + 1 : place + 2] == [">"]):  # a menu
+            continue
+        before = words[place - 1] if place else ":"
+        if before in ("next", "first") and place > 1:
+            before = words[place - 2]
+        behind = words[place + 1] if place + 1 < len(words) else "."
+        if (
+            (verb.form == "base" and (before in _SUBJECTS or before in _STARTS or not isinstance(before, str)))
+            or (verb.form == "s" and before not in _NOUN_BEFORE and (behind in _OBJECT or not isinstance(behind, str)))
+            or verb.form in ("past", "ing")
+        ):
+            yield place, verb
+
+
+_NOBODY = words_of("""
+    this that it which what who when while if once after before until unless because not never nobody no none step
+    command script change window value key as since with without for in on at by from where how restart reboot is
+    are was were be been cluster service role group resource server node instance
+""")
+"""What before a verb is no person: what it does, or when, is another question."""
+
+_BE = words_of("is are was were be been has have had will would shall should must can could may")
+_ASKED = words_of("you we i please kindly")
+_DENIES = words_of("""
+    not no never nobody none without if unless when while before until whether who how why cannot otherwise else
+""")
+_SUBJECT = 5
+"""Words that somebody's name, or what he is, has at most."""
+
+_INTRANSITIVE = words_of("to in on at from by after before when again and or with for during")
+_MODAL = words_of("will would shall should must can could may to")
+_WORD = re.compile(r"[A-Za-z][\w'\u2019-]*")
+
+
+_THEN = words_of("then after that this afterwards and so now first next finally later also")
+_DONE = re.compile(
+    r"(?P<what>\W*\w.{0,120}?)\s(?:was|were)\s(?:then\s+)?(?P<verb>\w+)(?P<rest>(?:\s.*)?)", re.IGNORECASE | re.DOTALL
+)
+_EARLIER = words_of("""
+    already earlier yesterday last previously when if once while after before until which that who not never
+""")
+
+
+def _passive(text: str) -> str:
+    """`The role was taken offline`, as somebody notes a step, as `take the role offline`."""
+    found = _DONE.fullmatch(text)
+    verb = None if found is None else VERBS.get(found["verb"].lower())
+    if (
+        found is None
+        or verb is None
+        or verb.form != "past"
+        or not _EARLIER.isdisjoint(re.findall(r"\w+", text.lower()))
+    ):
+        return text
+    return f"{verb.base} {found['what'].strip()}{re.sub(r' by (?:the )?[a-z]+(?= *[.]?$)', '', found['rest'])}"
+
+
+def instructed(text: str, things: Iterable[str] = ()) -> str:
+    """What somebody does or has done, as an instruction: `Operations takes X offline`, `Tom stopped X`.
+
+    `things`: the names of the cluster, which do nothing by themselves.
+    """
+    text = _passive(text)
+    named = [found.start() for name in things for found in re.finditer(re.escape(name), text, re.IGNORECASE)]
+    named += [found.start() for found in re.finditer(r"[\\>:,;|\u2192.]", text)]
+    start, said, end = None, list[str](), min([*named, len(text)])
+    for word in _WORD.finditer(text, 0, end):
+        start = word.start() if start is None else start
+        if not said and word[0].lower() in _THEN:
+            continue
+        verb = VERBS.get(word[0].lower())
+        behind = _WORD.match(text, word.end() + 1)
+        next_word = "" if behind is None else behind[0].lower()
+        if verb is not None and next_word not in _BE:
+            if said and (not next_word or next_word in _INTRANSITIVE) and verb.form != "base":
+                break  # `the client moves to a new server`
+            told = verb.form in ("s", "past") or (verb.form == "base" and said[-1:] != [] and said[-1] in _MODAL)
+            asked = verb.form == "base" and said[-1:] != [] and said[-1] in _ASKED and _DENIES.isdisjoint(said)
+            if asked or (told and _NOBODY.isdisjoint(said) and len(said) <= _SUBJECT):
+                return f"{text[:start]}{verb.base}{text[word.end() :]}"
+            break
+        said.append(word[0].lower())
+    return text
