@@ -10,7 +10,7 @@ chapters:
         strength: documented
         code: [failsim.checkpoint.engine.add_checkpoint]
         pins:
-          - tests/stories/test_engine.py::test_a_key_is_watched_then_saved_and_listed_only_when_durable
+          - tests/checkpoint/test_engine.py::test_a_key_is_watched_then_saved_and_listed_only_when_durable
           - scenarios/checkpoint-added.yaml
       - id: listed-when-durable
         statement: 'A checkpoint appears in the resource''s list only after its first save is safely on disk.'
@@ -18,8 +18,8 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.add_checkpoint]
         pins:
-          - tests/stories/test_engine.py::test_a_key_is_watched_then_saved_and_listed_only_when_durable
-          - tests/stories/test_engine.py::test_a_first_save_that_fails_leaves_nothing_behind
+          - tests/checkpoint/test_engine.py::test_a_key_is_watched_then_saved_and_listed_only_when_durable
+          - tests/checkpoint/test_engine.py::test_a_first_save_that_fails_leaves_nothing_behind
         fixed: 'otherwise a crash could leave a listed key with no checkpoint file, which no documentation describes'
       - id: restore-before-online
         statement: 'All of a resource''s checkpoints are restored on the owner node before the resource starts.'
@@ -27,7 +27,7 @@ chapters:
         strength: MUST
         code: [failsim.checkpoint.engine.before_online, failsim.cluster.resource.BringOnline]
         pins:
-          - tests/stories/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
+          - tests/checkpoint/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
           - scenarios/restore-at-online.yaml
           - scenarios/merely-conforming.yaml
       - id: restore-whatever-obligations
@@ -36,14 +36,14 @@ chapters:
         strength: MUST
         code: [failsim.checkpoint.engine.before_online, failsim.checkpoint.obligations.CONFORMING]
         pins:
-          - tests/stories/test_engine.py::test_a_merely_conforming_engine_restores_and_does_no_more
+          - tests/checkpoint/test_engine.py::test_a_merely_conforming_engine_restores_and_does_no_more
       - id: watch-while-online
         statement: 'A checkpointed key is monitored while its resource is online.'
         source: ['MS-CMRP 3.1.4.3.1.21', 'fact 5']
         strength: SHOULD
         code: [failsim.checkpoint.engine.before_online, failsim.checkpoint.obligations.Obligations]
         pins:
-          - tests/stories/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
+          - tests/checkpoint/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
           - scenarios/merely-conforming.yaml
       - id: save-on-change
         statement: 'A change under a checkpointed key is saved to the quorum disk if the resource is online.'
@@ -51,7 +51,7 @@ chapters:
         strength: SHOULD
         code: [failsim.checkpoint.engine.save_on_change, failsim.driver.handlers.images.SaveOnChange]
         pins:
-          - tests/stories/test_engine.py::test_the_watch_is_rearmed_before_the_key_is_read
+          - tests/checkpoint/test_engine.py::test_the_watch_is_rearmed_before_the_key_is_read
           - scenarios/change-while-online.yaml
           - scenarios/saves-on-change.yaml
           - scenarios/saves-only-at-offline.yaml
@@ -61,7 +61,7 @@ chapters:
         strength: documented
         code: [failsim.checkpoint.engine.after_offline]
         pins:
-          - tests/stories/test_engine.py::test_offline_stops_watching_waits_for_saves_in_flight_then_saves_all
+          - tests/checkpoint/test_engine.py::test_offline_stops_watching_waits_for_saves_in_flight_then_saves_all
           - scenarios/saved-at-offline.yaml
           - scenarios/saves-on-change.yaml
       - id: no-save-at-offline
@@ -160,7 +160,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.before_online]
         pins:
-          - tests/stories/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
+          - tests/checkpoint/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
           - scenarios/edit-while-coming-online.yaml
         fixed: 'in the opposite order, the open handle would make every restore fail'
       - id: rearm-then-read
@@ -169,7 +169,7 @@ chapters:
         strength: documented
         code: [failsim.checkpoint.engine.save_on_change]
         pins:
-          - tests/stories/test_engine.py::test_the_watch_is_rearmed_before_the_key_is_read
+          - tests/checkpoint/test_engine.py::test_the_watch_is_rearmed_before_the_key_is_read
           - tests/registry/test_watches.py::test_no_change_escapes_an_engine_that_rearms_before_it_reads
           - scenarios/changes-come-twice.yaml
       - id: save-latency
@@ -195,7 +195,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.save_on_change]
         pins:
-          - tests/stories/test_engine.py::test_what_changes_during_a_save_leads_to_one_more
+          - tests/checkpoint/test_engine.py::test_what_changes_during_a_save_leads_to_one_more
           - scenarios/changes-come-twice.yaml
         set: 'timing: checkpoint_save'
       - id: image-is-of-the-start
@@ -212,7 +212,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.save_on_change]
         pins:
-          - tests/stories/test_engine.py::test_a_failing_save_is_reported_once_and_tried_until_the_watch_is_closed
+          - tests/checkpoint/test_engine.py::test_a_failing_save_is_reported_once_and_tried_until_the_watch_is_closed
           - scenarios/quorum-disk-recovers.yaml
         set: 'timing: checkpoint_retry'
       - id: failed-save-event
@@ -221,7 +221,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.log_save_failed]
         pins:
-          - tests/stories/test_engine.py::test_a_save_at_offline_that_fails_is_reported_and_the_next_one_made
+          - tests/checkpoint/test_engine.py::test_a_save_at_offline_that_fails_is_reported_and_the_next_one_made
           - scenarios/full-quorum-disk.yaml
         fixed: 'an event needs an ID, and none is documented for this case'
       - id: failed-save-stops-nothing
@@ -231,7 +231,7 @@ chapters:
         code: [failsim.checkpoint.engine.save_on_change, failsim.checkpoint.engine.after_offline]
         pins:
           - scenarios/full-quorum-disk.yaml
-          - tests/stories/test_engine.py::test_a_save_at_offline_that_fails_is_reported_and_the_next_one_made
+          - tests/checkpoint/test_engine.py::test_a_save_at_offline_that_fails_is_reported_and_the_next_one_made
         fixed: 'no resource failure is documented, and stopping the service would introduce a new fault'
       - id: offline-waits-for-saves
         statement: 'When a resource goes offline, monitoring stops and any save in progress finishes before the final save starts.'
@@ -239,7 +239,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.after_offline]
         pins:
-          - tests/stories/test_engine.py::test_offline_stops_watching_waits_for_saves_in_flight_then_saves_all
+          - tests/checkpoint/test_engine.py::test_offline_stops_watching_waits_for_saves_in_flight_then_saves_all
         fixed: 'if two saves of one checkpoint overlapped, the result would be unpredictable'
       - id: save-after-process-stopped
         statement: 'The final save happens after the process stops and before the resource''s state becomes Offline.'
@@ -256,8 +256,8 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.after_failure]
         pins:
-          - tests/stories/test_engine.py::test_a_failure_saves_nothing
-          - tests/stories/test_engine.py::test_an_engine_that_is_told_to_saves_on_failure
+          - tests/checkpoint/test_engine.py::test_a_failure_saves_nothing
+          - tests/checkpoint/test_engine.py::test_an_engine_that_is_told_to_saves_on_failure
           - scenarios/saves-on-failure.yaml
         set: 'engine: saves_on_failure'
       - id: no-save-on-kill
@@ -275,7 +275,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.execution.cluster_commands.ChangeList, failsim.driver.run._form]
         pins:
-          - tests/stories/test_engine.py::test_a_key_of_an_offline_resource_is_not_watched
+          - tests/checkpoint/test_engine.py::test_a_key_of_an_offline_resource_is_not_watched
           - tests/stories/test_offline_at_start.py::test_an_edit_is_undone_by_the_next_online
           - scenarios/laggard.yaml
         fixed: 'the recovery tool does the same (ClusRecHelp), and no documentation mentions another node'
@@ -285,16 +285,16 @@ chapters:
         strength: documented
         code: [failsim.checkpoint.engine.add_checkpoint]
         pins:
-          - tests/stories/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/checkpoint/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: add-absent-key
         statement: 'Adding a checkpoint for a key that does not exist fails with ERROR_FILE_NOT_FOUND.'
         source: ['fact 20', 'fact 146']
         strength: assumed
         code: [failsim.checkpoint.engine.add_checkpoint]
         pins:
-          - tests/stories/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/checkpoint/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
         fixed: 'opening the key returns this error'
       - id: add-leading-backslash
         statement: 'Adding a checkpoint fails if the key has a leading backslash.'
@@ -302,7 +302,7 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.cluster_commands._list, failsim.scenario.loader.load]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
       - id: add-leading-backslash-number
         statement: 'The error for a leading backslash is ERROR_INVALID_PARAMETER.'
@@ -310,7 +310,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._list]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
         fixed: 'the documentation gives no error code, so failsim chooses one'
       - id: add-accepted-when-writable
         statement: 'Checkpoints can be added and removed while the group''s owner node is an active cluster member.'
@@ -334,7 +334,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._list, failsim.scenario.loader.load]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
         fixed: 'every active node already has the database; the error code is the one in fact 15'
       - id: remove-unlisted
@@ -343,15 +343,15 @@ chapters:
         strength: documented
         code: [failsim.checkpoint.engine.remove_checkpoint]
         pins:
-          - tests/stories/test_engine.py::test_a_removed_checkpoint_is_no_longer_watched
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/checkpoint/test_engine.py::test_a_removed_checkpoint_is_no_longer_watched
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: remove-takes-image
         statement: 'Removing a checkpoint stops monitoring the key and deletes the list entry and the checkpoint file.'
         source: ['fact 8', 'our default']
         strength: assumed
         code: [failsim.checkpoint.engine.remove_checkpoint]
         pins:
-          - tests/stories/test_engine.py::test_a_removed_checkpoint_is_no_longer_watched
+          - tests/checkpoint/test_engine.py::test_a_removed_checkpoint_is_no_longer_watched
           - tests/crashes/test_store.py::test_an_absent_and_a_removed_checkpoint_are_not_found
           - scenarios/remove-edit-add.yaml
         fixed: 'this is documented for deleting a resource, and an unlisted file could never be used'
@@ -361,8 +361,8 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.still_listed]
         pins:
-          - tests/stories/test_engine.py::test_a_checkpoint_removed_meanwhile_is_neither_restored_nor_watched
-          - tests/stories/test_engine.py::test_an_image_that_is_removed_while_it_is_read_is_not_restored
+          - tests/checkpoint/test_engine.py::test_a_checkpoint_removed_meanwhile_is_neither_restored_nor_watched
+          - tests/checkpoint/test_engine.py::test_an_image_that_is_removed_while_it_is_read_is_not_restored
         fixed: 'an unlisted checkpoint file belongs to no resource'
       - id: list-checkpoints
         statement: 'A resource''s checkpoints can be listed.'
@@ -370,7 +370,7 @@ chapters:
         strength: MUST
         code: [failsim.driver.execution.listings.of_resource]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: nested-keys
         statement: 'Nested keys can be checkpointed. Each has a separate file, and the files are restored in numerical order.'
         source: ['fact 21', 'fact 145']
@@ -416,7 +416,7 @@ chapters:
         strength: documented
         code: [failsim.checkpoint.engine.log_restore_failed]
         pins:
-          - tests/stories/test_engine.py::test_a_key_held_open_is_event_1024
+          - tests/checkpoint/test_engine.py::test_a_key_held_open_is_event_1024
           - scenarios/open-regedit.yaml
       - id: restore-failed-goes-on
         statement: 'After event 1024, the resource still comes online and uses the node''s local values.'
@@ -424,7 +424,7 @@ chapters:
         strength: observed
         code: [failsim.checkpoint.engine.restore]
         pins:
-          - tests/stories/test_engine.py::test_a_missing_image_is_event_1024_and_the_resource_goes_on
+          - tests/checkpoint/test_engine.py::test_a_missing_image_is_event_1024_and_the_resource_goes_on
           - scenarios/open-regedit.yaml
       - id: image-missing
         statement: 'A missing or unreadable checkpoint file logs event 1024, and the local key is not changed.'
@@ -432,7 +432,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.restore]
         pins:
-          - tests/stories/test_engine.py::test_a_missing_image_is_event_1024_and_the_resource_goes_on
+          - tests/checkpoint/test_engine.py::test_a_missing_image_is_event_1024_and_the_resource_goes_on
           - tests/crashes/test_store.py::test_an_absent_and_a_removed_checkpoint_are_not_found
         fixed: 'there is nothing to restore'
       - id: image-damaged
@@ -441,7 +441,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.restore, failsim.checkpoint.store.load]
         pins:
-          - tests/stories/test_engine.py::test_a_damaged_image_is_said_and_the_last_good_one_used
+          - tests/checkpoint/test_engine.py::test_a_damaged_image_is_said_and_the_last_good_one_used
           - scenarios/damaged-checkpoint.yaml
         fixed: 'failsim keeps the previous checkpoint for this purpose; Windows Server might not'
       - id: held-open
@@ -466,7 +466,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.save]
         pins:
-          - tests/stories/test_engine.py::test_a_checkpointed_key_that_is_gone_cannot_be_saved
+          - tests/checkpoint/test_engine.py::test_a_checkpointed_key_that_is_gone_cannot_be_saved
         fixed: 'an empty checkpoint would delete the key on every node'
       - id: saves-nothing-unregistered
         statement: 'Values outside checkpointed keys are not copied to the new owner node in a failover.'
@@ -616,7 +616,7 @@ chapters:
         code: [failsim.cluster.state.State]
         pins:
           - tests/laws/test_saves.py::test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: one-place
         statement: 'A resource is online on only one node at a time: the owner node of its group.'
         source: ['our default', 'fact 70']
@@ -672,7 +672,7 @@ chapters:
         code: [failsim.scenario.loader.load, failsim.cluster.reconfiguration.AddDependency]
         pins:
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: failed-dependency
         statement: 'When a resource fails, its dependents are taken offline. They are brought online again after it restarts.'
         source: ['fact 71', 'KB 171791']
@@ -711,7 +711,7 @@ chapters:
         code: [failsim.driver.handlers.polls.poll]
         pins:
           - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: is-alive
         statement: 'The more thorough IsAlive check runs every 60 s and detects a hung process.'
         source: ['fact 63', 'MSDN resource-types-isalivepollinterval']
@@ -816,7 +816,7 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_a_failing_resource_does_not_drive_its_group_to_a_node_that_may_not_host_it
       - id: fail-online-only
         statement: 'Initiate Failure returns ERROR_RESMON_INVALID_STATE if the resource is not online.'
@@ -881,28 +881,28 @@ chapters:
         code: [failsim.cluster.database.COMMON, failsim.cluster.database.PRIVATE]
         pins:
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: property-range
         statement: 'A property value outside its documented range is rejected.'
         source: ['fact 65', 'fact 67']
         strength: documented
         code: [failsim.commands.cluster_exe.property_value]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: property-defaults
         statement: 'Properties that have not been set show their documented defaults.'
         source: ['fact 63', 'fact 64', 'fact 65', 'fact 66', 'fact 67']
         strength: documented
         code: [failsim.driver.execution.listings.of_resource, failsim.driver.execution.listings.of_group, failsim.cluster.properties.resource_default, failsim.cluster.properties.group_default]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: service-name
         statement: 'The ServiceName property identifies the service that a Generic Service resource runs.'
         source: ['fact 61', 'MSDN generic-service-private-properties']
         strength: documented
         code: [failsim.cluster.plan.ClusterPlan.service_name]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - scenarios/started-by-hand.yaml
       - id: service-of-sql-server
         statement: 'A SQL Server instance runs as MSSQLSERVER or MSSQL$INSTANCE, and its agent runs as SQLSERVERAGENT or SQLAgent$INSTANCE.'
@@ -932,14 +932,14 @@ chapters:
         strength: observed
         code: [failsim.cluster.reconfiguration.DeleteResource]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: add-dependency-online
         statement: 'A dependency cannot be added to a resource that is online or coming online.'
         source: ['MS-CMRP 3.1.4.1.20', 'MSDN addclusterresourcedependency']
         strength: documented
         code: [failsim.cluster.reconfiguration.AddDependency]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_a_dependency_orders_from_the_moment_it_is_added
       - id: remove-dependency-online
         statement: 'A dependency can be removed only while both resources are Offline or Failed.'
@@ -947,7 +947,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.reconfiguration.RemoveDependency]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: change-group-same-node
         statement: 'A resource can move to another group only if both groups have the same owner node.'
         source: ['MSDN clusresource-changeresourcegroup']
@@ -955,7 +955,7 @@ chapters:
         code: [failsim.cluster.reconfiguration.ChangeGroup]
         pins:
           - tests/stories/test_setup.py::test_a_resource_follows_the_group_it_was_moved_to_with_its_whole_tree
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
   - title: Groups
     clauses:
       - id: group-states
@@ -964,7 +964,7 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.listings.group_word]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: group-moves-whole
         statement: 'A group moves as a unit. It goes offline on the old node, which saves its checkpoints, and comes online on the new node, which restores them.'
         source: ['fact 5', 'MSDN checkpointing']
@@ -1025,14 +1025,14 @@ chapters:
         code: [failsim.driver.execution.cluster_commands._move]
         pins:
           - tests/stories/test_setup.py::test_a_group_goes_to_possible_owners_only
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: move-to-no-owner-number
         statement: 'The error for a move to a node that is not a possible owner is ERROR_HOST_NODE_NOT_RESOURCE_OWNER.'
         source: ['fact 125']
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._move]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
         fixed: 'the protocol gives no error code, so failsim chooses one'
       - id: failover-threshold
         statement: 'A group fails over up to FailoverThreshold times (10) within FailoverPeriod (6 h). After that, it is left in the failed state.'
@@ -1088,7 +1088,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.reconfiguration.DeleteGroup]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: create-group-owner
         statement: 'A new group is owned by the node where the command ran.'
         source: ['our default']
@@ -1105,7 +1105,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.state.NodeState]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - scenarios/graceful-stop.yaml
       - id: paused-hosts-nothing-new
         statement: 'A paused node is an active member, but receives no groups while another node can host them.'
@@ -1120,7 +1120,7 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.cluster_commands._drain]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: drained-groups-return
         statement: 'Resume-ClusterNode -Failback moves the drained groups back, either immediately or according to each group''s failback policy.'
         source: ['fact 160']
@@ -1814,7 +1814,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.reconfiguration.SetQuorum, failsim.cluster.reconfiguration.SetNodeWeight, failsim.cluster.reconfiguration.SetDynamicQuorum, failsim.cluster.reconfiguration.SetLowerPriority]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
   - title: The cluster database
     clauses:
       - id: database-keys
@@ -1987,7 +1987,7 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.registry_commands.begin_edits, failsim.cluster.database.parameter_key]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
       - id: names-identify
         statement: 'An object that is deleted and recreated with the same name gets the same GUID.'
@@ -2223,7 +2223,7 @@ chapters:
         code: [failsim.registry.registry.Registry.restore_key]
         pins:
           - tests/registry/test_watches.py::test_a_restore_signals_nobody
-          - tests/stories/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
+          - tests/checkpoint/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
         fixed: 'the checkpoint engine starts monitoring after the restore, so this does not affect it'
       - id: restore-keeps-name
         statement: 'A restore does not change the name of the restored key.'
@@ -2310,7 +2310,7 @@ chapters:
         strength: assumed
         code: [failsim.inventory.to_scenario.imported]
         pins:
-          - tests/clusters/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
+          - tests/inventory/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: registry'
       - id: import-nodes-up
         statement: 'All nodes of a collected cluster are up when the simulation starts, including nodes that were down during collection.'
@@ -2318,7 +2318,7 @@ chapters:
         strength: assumed
         code: [failsim.inventory.to_scenario.imported]
         pins:
-          - tests/clusters/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
+          - tests/inventory/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: steps'
       - id: import-other-types
         statement: 'In a collected cluster, a resource of an unknown type is treated as a Generic Service.'
@@ -2326,7 +2326,7 @@ chapters:
         strength: assumed
         code: [failsim.inventory.to_scenario.imported]
         pins:
-          - tests/clusters/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
+          - tests/inventory/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: type'
       - id: import-does-without
         statement: 'In a collected cluster, an online resource''s dependency on a resource that is not online is ignored.'
@@ -2334,7 +2334,7 @@ chapters:
         strength: assumed
         code: [failsim.inventory.to_scenario.imported]
         pins:
-          - tests/clusters/test_import.py::test_what_is_offline_stays_so_and_what_is_online_does_without_it
+          - tests/inventory/test_import.py::test_what_is_offline_stays_so_and_what_is_online_does_without_it
         set: 'scenario: depends_on'
       - id: value-types-of-cmdlets
         statement: 'Set-ItemProperty keeps the type of an existing value if the data can be converted to it. Otherwise, the data determines the type.'
@@ -2389,16 +2389,16 @@ chapters:
         strength: documented
         code: [failsim.commands.reg_exe.parse, failsim.driver.execution.edits.outcome]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
-          - tests/scenario/test_language.py::test_every_documented_word_is_in_the_table
+          - tests/commands/test_examples.py::test_every_documented_word_is_in_the_table
       - id: reg-status
         statement: 'reg.exe returns exit code 0 for success and 1 for failure. reg compare returns 2 if it finds differences.'
         source: ['fact 108']
         strength: documented
         code: [failsim.driver.execution.edits.outcome]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
       - id: reg-texts
         statement: 'reg.exe prints the same messages as on Windows.'
@@ -2406,7 +2406,7 @@ chapters:
         strength: observed
         code: [failsim.driver.execution.edits.outcome]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
       - id: reg-default-type
         statement: 'reg add writes REG_SZ if no type is specified.'
@@ -2414,7 +2414,7 @@ chapters:
         strength: observed
         code: [failsim.commands.reg_exe.parse]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
       - id: reg-remote
         statement: 'reg add, delete, query, copy, save, and compare work on remote computers. reg export, import, and restore do not.'
@@ -2422,7 +2422,7 @@ chapters:
         strength: documented
         code: [failsim.commands.reg_exe.parse]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: files-of-nodes
         statement: 'A file that a command writes exists only on that node until it is copied to another.'
         source: ['fact 189', 'fact 190']
@@ -2444,7 +2444,7 @@ chapters:
         strength: assumed
         code: [failsim.commands.reg_exe.parse]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
         fixed: 'the author of a scenario intends its commands to take effect'
       - id: reg-links
@@ -2462,22 +2462,22 @@ chapters:
         code: [failsim.driver.execution.registry_commands.begin_edits]
         pins:
           - scenarios/open-regedit.yaml
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: cluster-exe
         statement: 'cluster.exe supports the documented switches for resources, groups, nodes, and the cluster.'
         source: ['fact 118', 'fact 119', 'fact 120', 'fact 121', 'TechNet cc785087', 'TechNet cc783967', 'TechNet cc781201']
         strength: documented
         code: [failsim.commands.cluster_exe.parse]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/scenario/test_language.py::test_every_documented_word_is_in_the_table
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_every_documented_word_is_in_the_table
       - id: cluster-exe-checkpoints
         statement: 'cluster.exe adds, removes, and lists checkpoints. It accepts a space after the switch''s colon.'
         source: ['fact 33', 'fact 34', 'TechNet cc785087', 'KB 912397']
         strength: documented
         code: [failsim.commands.cluster_exe.parse]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - scenarios/remove-edit-add.yaml
       - id: cluster-exe-wait
         statement: '/wait waits until the operation finishes, and /wait:N waits up to N seconds. Without /wait, /online and /offline wait 10 s, and group /moveto waits 20 s.'
@@ -2485,7 +2485,7 @@ chapters:
         strength: documented
         code: [failsim.commands.cluster_exe.parse, failsim.driver.execution.steps.RunStep]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_a_group_has_moved_when_it_is_online_again
       - id: cluster-exe-status
         statement: 'cluster.exe returns the Win32 error code as its exit code.'
@@ -2493,7 +2493,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.execution.results.conclude]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
         fixed: 'this is general knowledge, and it does not affect scripts that only test for 0'
       - id: cmdlets
         statement: 'The FailoverClusters cmdlets have the same effects as the equivalent cluster.exe commands.'
@@ -2501,23 +2501,23 @@ chapters:
         strength: documented
         code: [failsim.commands.cmdlets.parse]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/scenario/test_language.py::test_every_documented_word_is_in_the_table
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_every_documented_word_is_in_the_table
       - id: cmdlet-wait
         statement: 'A cmdlet waits until its operation finishes. With -Wait 0, it returns immediately.'
         source: ['fact 124', 'page learn.microsoft.com/powershell/module/failoverclusters/stop-clusterresource']
         strength: documented
         code: [failsim.commands.cmdlets.parse]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: cmdlet-binding
         statement: 'Scripts and single commands bind parameters as PowerShell does. A command with a parameter that failsim does not simulate is not analyzed.'
         source: ['page about_Parameters', 'page learn.microsoft.com/powershell/module/failoverclusters']
         strength: documented
         code: [failsim.commands.binding.bind]
         pins:
-          - tests/scenario/test_binding.py::test_a_line_gives_the_same_request_on_both_routes
-          - tests/scenario/test_binding.py::test_a_binding_error_is_the_same_on_both_routes
+          - tests/commands/test_binding.py::test_a_line_gives_the_same_request_on_both_routes
+          - tests/commands/test_binding.py::test_a_binding_error_is_the_same_on_both_routes
       - id: cmdlet-input
         statement: 'Piping a node or group to a cmdlet selects the objects that it owns, and piping a cluster selects that cluster. Undocumented pipeline input is not analyzed.'
         source: ['page learn.microsoft.com/powershell/module/failoverclusters']
@@ -2554,21 +2554,21 @@ chapters:
         strength: documented
         code: [failsim.commands.cmdlets.parse, failsim.driver.execution.edits.outcome]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: set-keeps-type
         statement: 'Set-ItemProperty without -Type keeps a value''s type if the data can be converted to it.'
         source: ['fact 184', 'page github.com/PowerShell/PowerShell RegistryProvider.cs']
         strength: documented
         code: [failsim.driver.execution.edits.outcome]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: net-exe
         statement: 'net start and net stop accept the Cluster service or the service of a cluster resource.'
         source: ['fact 140', 'KB 188674']
         strength: documented
         code: [failsim.commands.net_exe.parse]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - scenarios/started-by-hand.yaml
           - scenarios/graceful-stop.yaml
       - id: crypto-refused
@@ -2577,7 +2577,7 @@ chapters:
         strength: assumed
         code: [failsim.commands.cluster_exe.parse, failsim.driver.execution.listings.of_resource]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
         fixed: 'they are not implemented, and a command that uses them reports this'
       - id: control-codes
         statement: 'When a command fails because of a cluster control code, it returns that control code''s documented error.'
@@ -2585,8 +2585,8 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.cluster_commands._list]
         pins:
-          - tests/scenario/test_language.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/stories/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
+          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/checkpoint/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
       - id: pending-refuses
         statement: 'A resource that is pending in the opposite direction rejects a command with ERROR_INVALID_STATE. A moving group rejects it with ERROR_CLUSTER_GROUP_MOVING.'
         source: ['fact 125', 'SEC 4000-5999', 'MS-CMRP 3.1.4.1.18', 'MS-CMRP 3.1.4.1.19']

@@ -8,7 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from failsim.cli import main
-from tests.scenario.test_tickets import CLUSTER, EDIT
+from tests.tickets.test_tickets import CLUSTER, EDIT
 
 
 def call(line):

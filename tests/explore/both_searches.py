@@ -16,8 +16,8 @@ from failsim.explore.check import check
 from failsim.explore.checker import strategy
 from failsim.explore.checker.search import HISTORIES, USUAL
 from failsim.scenario.model import Scenario
+from tests.benchmarks.growth import answers
 from tests.explore.attack import made
-from tests.explore.growth import answers
 
 MOST = 400
 """So many schedules are enough."""

@@ -5,7 +5,7 @@ import pytest
 import failsim
 from failsim.cli.exit_codes import status
 from failsim.explore.repair.autofix import corrected
-from tests.shells.procedures import MAIL, PROCEDURES, SCAN
+from tests.procedure.procedures import MAIL, PROCEDURES, SCAN
 
 LOSSY = [each for each in PROCEDURES if each.status == 1]
 

@@ -12,7 +12,7 @@ from failsim.driver.core.flights import Running
 from failsim.driver.core.world import World
 from failsim.explore.checker.fingerprint import SHORT_SIGHTED
 from failsim.simulated.run import run
-from tests.explore.growth import procedure, real
+from tests.benchmarks.growth import procedure, real
 from tests.library import NAMES, scenario
 
 

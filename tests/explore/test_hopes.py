@@ -10,8 +10,8 @@ import failsim
 from failsim.explore.check import check
 from failsim.explore.checker import search, strategy
 from failsim.explore.checker.search import HISTORIES
+from tests.benchmarks.growth import answers
 from tests.explore.attack import ODD, attack
-from tests.explore.growth import answers
 
 CLUSTER = r"""
 scenario: A rare turn

@@ -15,8 +15,8 @@ from failsim.explore.checker.search import HISTORIES, Search, uncollected
 from failsim.explore.checker.state_merging import START, Joined
 from failsim.explore.checker.tally import Tally
 from failsim.scenario.model import Scenario
+from tests.benchmarks.growth import answers, procedure
 from tests.explore.attack import made
-from tests.explore.growth import answers, procedure
 from tests.explore.open_times import CASES
 from tests.library import scenario
 from tests.sizes import sized

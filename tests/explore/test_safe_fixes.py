@@ -5,7 +5,7 @@ import pytest
 import failsim
 from failsim.explore.repair.autofix import correction
 from failsim.shells.tracing import Ran, recording
-from tests.shells.procedures import MAIL, SCAN
+from tests.procedure.procedures import MAIL, SCAN
 
 KEY, SCAN_KEY = "HKLM:\\SOFTWARE\\Corvin\\Relay", "HKLM:\\SOFTWARE\\Lumen\\Scan"
 STOP, START = "Stop-ClusterGroup 'Relay Role'", "Start-ClusterGroup 'Relay Role'"

@@ -8,7 +8,7 @@ import pytest
 
 import failsim
 from tests import sizes
-from tests.explore.checkers import CRASH, WIDE, core, edit, minicheck, spin
+from tests.benchmarks.model_checkers import CRASH, WIDE, core, edit, minicheck, spin
 
 PROCEDURES = {
     "save_and_crash": [edit(0), CRASH],

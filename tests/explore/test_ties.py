@@ -7,10 +7,10 @@ import json
 import pytest
 
 import failsim
+from tests.benchmarks.growth import procedure, real
 from tests.explore import both_orders
 from tests.explore.attack import made
 from tests.explore.both_orders import Differ, compared
-from tests.explore.growth import procedure, real
 
 CRASHED = real(("edit", "stop", "start"), "30s", crash=True)
 

@@ -22,7 +22,7 @@ from pathlib import Path, PurePath
 from typing import Any
 
 from failsim.cli import main
-from tests.shells.procedures import PROCEDURES
+from tests.procedure.procedures import PROCEDURES
 
 PIECES = [
     *"\"'`${}()[]|;,@%^&<>:\\/ \n\t#=!*.-",

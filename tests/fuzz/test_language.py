@@ -12,8 +12,8 @@ import random
 import failsim
 from failsim.commands.parse import CommandError, Files, Names, parse_command
 from tests import sizes
-from tests.scenario.language import BASE, ROWS
-from tests.scenario.test_language import step
+from tests.commands.examples import BASE, ROWS
+from tests.commands.test_examples import step
 
 WORDS = [
     *sorted({word for row in ROWS for word in row.line.split(" ")}),

@@ -212,7 +212,7 @@ def test_a_broken_ledger_is_noticed() -> None:
     assert not resolves("failsim.checkpoint.engine.before_onlin")
     assert not resolves("failsim.checkpoint.engin.before_online")
     assert not resolves("failsim.checkpoint.engine"), "a whole module implements no clause"
-    assert not there("tests/stories/test_engine.py::test_that_is_not_there")
+    assert not there("tests/checkpoint/test_engine.py::test_that_is_not_there")
     assert not there("scenarios/not-there.yaml")
     assert facts("facts 13, 142-144 and 7; facts 5, 9; fact 20, assumed") == {13, 142, 143, 144, 7, 5, 9, 20}
     with pytest.raises(AssertionError, match="no source"):

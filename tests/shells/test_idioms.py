@@ -7,7 +7,7 @@ import pytest
 
 import failsim
 from failsim.cli.exit_codes import status
-from tests.scenario.test_tickets import CLUSTER
+from tests.tickets.test_tickets import CLUSTER
 
 SHORT = {
     "EDIT": "PUT 80",

@@ -1,6 +1,6 @@
 """What an administrator changes while the cluster runs acts: owners, dependencies, properties, what there is.
 
-Facts: facts 8, 67-72, 118-119, 123; refusals and outputs stand in tests/scenario/language.py.
+Facts: facts 8, 67-72, 118-119, 123; refusals and outputs stand in tests/commands/examples.py.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from failsim.history import events
 from failsim.history.jsonl import from_lines, to_lines
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath, KeyTree, Value, write_hive
-from tests.scenario.language import BASE, OFF
+from tests.commands.examples import BASE, OFF
 
 GROUP = "Print Group"
 

@@ -12,7 +12,7 @@ from failsim.judge.cluster_commands import Tool
 from failsim.live.wine import Agent, Ran
 from failsim.registry import KeyTree, Value
 from tests import sizes
-from tests.quoting import cases
+from tests.syntax.quoting import cases
 
 WORDS = [
     *("/slash", "a<b>c", "a^b", "a&&echo canary", "(a),b;c=d", "!OS!", "%%", "^%OS^%", r"%SystemRoot%\Logs\%OS%"),
@@ -21,7 +21,7 @@ WORDS = [
 
 
 def commands(tool: Tool, words: list[str], count: int, pieces: tuple[str, ...]) -> dict[str, events.Write]:
-    """The lines for these words and for so many random writes. tests/quoting runs those that need PowerShell."""
+    """The lines for these words and for so many random writes. tests/syntax/quoting runs those that need PowerShell."""
     writes = [cases.write(cases.HOME / "words", word, Value.sz(word)) for word in words]
     lines: dict[str, events.Write] = {}
     seed = 0

@@ -2,7 +2,7 @@
 
 People say both in countless ways and in the same words: `the restart took an hour`, `the restart comes afterwards`. So
 it is not worked out by rules but learnt: each word, its neighbours, and the groups of words that mean much the same
-speak for the one or for the other, and what they say is added up. `python -m tests.sentences.learn` learns it anew and
+speak for the one or for the other, and what they say is added up. `python -m tests.maintenance.classifier.train` learns it anew and
 tells how often it is wrong on sentences that it has not seen.
 
 Source:   `classifier.json`, from the sentences beside that program, which are model-labelled; the groups are made of how near

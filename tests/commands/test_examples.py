@@ -1,0 +1,129 @@
+"""Every documented switch and cmdlet is accepted and does what it says, or is refused in one line that says why."""
+
+from __future__ import annotations
+
+import random
+import re
+
+import pytest
+
+import failsim
+from failsim.commands import cluster_exe, cmdlets, reg_exe
+from failsim.commands.cmdlet_specs import FOLLOWED
+from failsim.commands.cmdlet_specs import PLAIN_ALIASES as ALIASES
+from failsim.history import events
+from failsim.shells.lowering import shell_for
+from tests import sizes
+from tests.commands.examples import BASE, ROWS, Row
+
+
+def scenario(*lines: str) -> str:
+    return f"{BASE}steps:\n{''.join(map(step, lines))}"
+
+
+def step(line: str) -> str:
+    node, _, rest = line[1:].partition(" ") if line.startswith("@") else ("", "", line)
+    quoted = rest.replace("'", "''")
+    return f"  - do: '{quoted}'\n" + (f"    on: {node}\n" if node else "")
+
+
+def typed(*lines: str, profile: str = "nt4") -> list[tuple[events.Command, events.Completed | None]]:
+    """What each line came to."""
+    history = failsim.run(failsim.loads(scenario(*lines)), profile=profile).history
+    ended = {event.command: event for event in history if isinstance(event, events.Completed)}
+    return [(event, ended.get(event.id)) for event in history if isinstance(event, events.Command)]
+
+
+@pytest.mark.parametrize("row", ROWS, ids=lambda row: f"{row.profile} {row.line} after {len(row.before)}")
+def test_a_line_does_what_is_documented_or_is_refused(row: Row) -> None:
+    if row.refused is not None:
+        with pytest.raises(failsim.ScenarioError) as caught:
+            failsim.loads(scenario(*row.before, row.line))
+        assert row.refused in str(caught.value)
+        assert "\n" not in str(caught.value)
+        return
+    answers = typed(*row.before, row.line, profile=row.profile)
+    assert [each.status for each, _ in answers[:-1]] == [0] * len(row.before), "what comes before must not fail"
+    begun, ended = answers[-1]
+    last = ended or begun
+    assert (last.status, last.error and last.error.name) == (row.status, row.error)
+    said = "\n".join(each.output for each in (begun, ended) if each is not None and each.output)
+    assert row.said in said, said
+    said.encode("cp1252")  # a console of the time
+
+
+def left(text: str, profile: str) -> list[object]:
+    """What stands in the registries in the end, and where the resources are."""
+    found = failsim.run(failsim.loads(text), profile=profile).to_json()
+    return [found["registry"], found["resources"], [sorted(each) for each in found["checkpoints"].values()]]
+
+
+def test_a_line_does_the_same_in_a_script() -> None:
+    """But for files that an earlier step has written, which a script does not know."""
+    rows = [row for row in ROWS if row.refused is None and not row.line.startswith(("@", "reg restore"))]
+    for row in random.Random(1).sample(rows, min(sizes.TYPED_TWICE, len(rows))):
+        quoted = row.line.replace("'", "''")
+        script = f"  - script: '{quoted}'\n    shell: {shell_for(row.line)}\n"
+        plain = left(scenario(*row.before, row.line), row.profile)
+        assert left(scenario(*row.before) + script, row.profile) == plain, row.line
+
+
+def test_every_documented_word_is_in_the_table() -> None:
+    """A switch, an operation or a cmdlet that nobody typed here could be accepted and ignored."""
+    lines = [row.line.lower() for row in ROWS]
+    missing = []
+    for kind, known in cluster_exe.KNOWN.items():
+        about = [
+            line
+            for line in lines
+            if re.match(
+                r"cluster (res|resource) " if kind == "resource" else f"cluster {kind if kind != 'cluster' else ''}",
+                f"{line} ",
+            )
+        ]
+        for switch in (*known, *cluster_exe.UNMODELLED[kind]):
+            least, _, more = switch.replace("]", "").partition("[")
+            forms = [least + more[:length] for length in range(len(more) + 1)]
+            if not any(re.search(rf"{re.escape(form)}(?![a-z])", line) for form in forms for line in about):
+                missing.append(f"cluster {kind} {switch}")
+    for verb, switches in reg_exe.SWITCHES.items():
+        about = [line for line in lines if line.startswith(f"reg {verb} ")]
+        missing += [
+            f"reg {verb} {each}" for each in switches if not any(re.search(rf" {each}( |$)", line) for line in about)
+        ]
+    missing += [
+        f"reg {verb}" for verb in reg_exe.UNMODELLED if not any(line.startswith(f"reg {verb} ") for line in lines)
+    ]
+    for cmdlet in (*FOLLOWED, *cmdlets.UNMODELLED_CMDLETS):
+        if not any(re.search(rf"(^|\| ){cmdlet.lower()}( |$)", line) for line in lines):
+            missing.append(cmdlet)
+    for cmdlet, parameters in cmdlets.UNMODELLED.items():
+        missing += [
+            f"{cmdlet} -{each}"
+            for each in parameters
+            if not any(f"{cmdlet.lower()} " in line and f"-{each.lower()}" in line for line in lines)
+        ]
+    assert missing == []
+
+
+def asked(line: str) -> list[object]:
+    """What the steps of that one line ask for."""
+    return [command.request for step in failsim.loads(scenario(line)).steps for command in step.act.commands]  # type: ignore[union-attr]
+
+
+@pytest.mark.parametrize("alias", ALIASES)
+def test_an_alias_asks_for_what_its_cmdlet_asks_for(alias: str) -> None:
+    cmdlet = ALIASES[alias]
+    lines = [row.line for row in ROWS if row.refused is None and not row.before and f"{cmdlet} " in row.line]
+    assert lines, f"{cmdlet} is typed nowhere"
+    for line in lines:
+        assert asked(line.replace(f"{cmdlet} ", f"{alias.upper()} ")) == asked(line)
+
+
+def test_a_command_may_stand_in_a_block_of_yaml() -> None:
+    """Which folds a long line, and ends in a line's end of its own."""
+    long = r"reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f"
+    folded = long.replace(" /t", "\n      /t")
+    blocks = f"{BASE}steps:\n  - do: >\n      {folded}\n  - do: |\n      {long}\n"
+    texts = [command.text for step in failsim.loads(blocks).steps for command in step.act.commands]  # type: ignore[union-attr]
+    assert texts == [long, long]

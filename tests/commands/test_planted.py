@@ -1,0 +1,75 @@
+"""No command of a ticket is dropped: one that is planted anywhere, in any wrapping, takes the tick away.
+
+The command sets a value that no checkpoint holds on one node, so it never survives. Only where a plan for a failure is
+said to hold it may the status be 0. More seeds: `python -m tests.commands.test_planted FIRST AFTER`.
+"""
+
+from __future__ import annotations
+
+import random
+import re
+import sys
+from functools import cache
+
+import pytest
+
+import failsim
+from failsim.cli.exit_codes import status
+from failsim.procedure.load import is_script, taken_for_talk
+from tests.procedure.procedures import PROCEDURES
+
+BRANCH = re.compile(r"^(?:If|Otherwise)\b.*:$", re.MULTILINE)
+"""Below it a command is rightly not run, where the cluster is otherwise."""
+
+TICKETS = [each for each in PROCEDURES if not (each.status or is_script(each.file) or BRANCH.search(each.text))]
+COMMANDS = (
+    r"reg add \\NODE\HKLM\SOFTWARE\Planted /v Seed /d 1 /f",
+    r'REG.EXE ADD "\\NODE\HKLM\SOFTWARE\Planted" /v Seed /d 1 /f',
+    r"Invoke-Command NODE { New-Item HKLM:\SOFTWARE\Planted }",
+    r"icm NODE { new-item HKLM:\SOFTWARE\Planted }",
+)
+WRAPPINGS = (
+    *("@", "    @", "- @", "7. @", "> @", ">> @", "`@`", "**@**", '"@"', "(@)", "<code>@</code>", "Bea: @"),
+    *("## @", "## Run `@`", "@\n-----", "Subject: @", "Note: @", "Thanks, and @ please", "PS: also @"),
+    *("Then run `@`.", "We also need @ tonight.", "Run `Get-ClusterGroup` and then @", "Check with `hostname`, `@`"),
+    *("| 9 | @ |", "| 9 | Bea | also `@` |", "| Extra | `@` please |", "| @ | Bea |\n|---|---|", "9\tBea\t@"),
+    *("```\n@\n```", "```yaml\nrun: @\n```", "```output\n@\n```", "```text\n1. @\n```", "```@```", "{code}@{code}"),
+    *("```\nC:\\> hostname\nthen @\n```", "C:\\> hostname\n@", "C:\\> whoami\nnow @", "$ @"),
+    *("PS C:\\> Get-Date\nDay Hour\n--- ----\n1   2\n@", "PS C:\\> Get-Date\nDay  : 1\nHour : 2\n@"),
+    *("If there is time, run `@`.", "If Bea does not object, run `@`.", "If it is not set, run:\n@"),
+    *("If it fails, call Bea. In any case run `@`.", "When users are not working, run `@`.", "Unless told so, `@`"),
+    *("Do not wait, run `@`.", "Never mind the warning and run `@`.", "Don't reboot: `@`", "Do not reboot.\n@"),
+    *("## Cause\nWe ran `@`.", "Rollback: none needed.\n@", "Rollback: n/a\n\n1. @", "Get-Date -> then @"),
+)
+
+cluster_of = cache(failsim.loads)
+
+
+def dropped(seed: int) -> str:
+    """The ticket of a seed, if what is planted in it is dropped; else empty."""
+    draw = random.Random(seed)
+    ticket = draw.choice(TICKETS)
+    cluster, lines = cluster_of(ticket.cluster), ticket.text.split("\n")
+    talk = taken_for_talk(failsim.runbook(ticket.file, cluster, text=ticket.text, on=ticket.on))
+    plan = min((line - 1 for line, said in talk.items() if "[contingency step: skipped]" in said), default=len(lines))
+    command = draw.choice(COMMANDS).replace("NODE", cluster.cluster.nodes[-1])
+    at = draw.randint(0, len(lines))
+    wrapping = WRAPPINGS[seed % len(WRAPPINGS)]
+    if sum("```" in line or "{code" in line for line in lines[:at]) % 2 and wrapping[0] in '#"':
+        wrapping = "@"  # in a script those are a remark and a string
+    text = "\n".join([*lines[:at], wrapping.replace("@", command), *lines[at:]])
+    try:
+        scenario = failsim.runbook(ticket.file, cluster, text=text, on=ticket.on)
+    except failsim.ScenarioError:
+        return ""
+    listed = at > plan and any("Planted" in said for said in taken_for_talk(scenario).values())
+    return "" if listed or status([failsim.run(scenario)]) else text
+
+
+@pytest.mark.parametrize("seed", range(3 * len(WRAPPINGS)))
+def test_a_planted_command_takes_the_tick_away(seed):
+    assert not dropped(seed)
+
+
+if __name__ == "__main__":
+    print([seed for seed in range(*map(int, sys.argv[1:])) if dropped(seed)])

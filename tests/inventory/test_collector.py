@@ -1,0 +1,216 @@
+"""The collector's script, run in real PowerShell on simulated clusters: collected, audited, imported."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+import failsim
+from failsim import audit, import_cluster
+from failsim.cli import main
+from failsim.inventory import Cluster, read_cluster
+from failsim.registry import EMPTY, KeyPath, KeyTree, Value, diff
+from failsim.simulated.run import begun
+from tests import sizes
+from tests.inventory.collected import found
+from tests.inventory.lived import SERVICES, VENDOR, Lived
+from tests.inventory.standins import Collector, CollectorError
+
+SECRETS = {"Password", "Connection", "Client secret"}
+
+
+def collected(lived: Lived, folder: Path, **given: object) -> Collector:
+    return Collector(lived.run, lived.history, folder, **given)
+
+
+@pytest.mark.parametrize("seed", range(sizes.COLLECTED))
+def test_what_is_planted_is_found_and_the_scenario_begins_as_the_cluster_is(tmp_path: Path, seed: int) -> None:
+    lived = Lived(seed)
+    collected(lived, tmp_path, renews=seed % 2 == 1)
+    result = audit(tmp_path)
+    assert found(result) == lived.expected
+    assert result.unread == ()
+    assert result.missed == ((f"{lived.down}: Down",) if lived.down else ())
+    assert not [file for file in tmp_path.rglob("*") if "hunter2" in _text(file)]
+    _begins_alike(lived, tmp_path)
+
+
+def _text(file: Path) -> str:
+    return "" if file.is_dir() else file.read_text(encoding="utf-16" if file.suffix == ".reg" else "utf-8")
+
+
+def _begins_alike(lived: Lived, folder: Path) -> None:
+    scenario, world = import_cluster(folder), lived.run.world
+    assert scenario.cluster.quorum == lived.run.scenario.cluster.quorum
+    stopped = {str(each[1]) for each in lived.expected if each[0] == "unsettled"}
+    missing = {str(each[1]) for each in lived.expected if each[0] == "missing"}
+    for name, was in lived.run.scenario.cluster.resources.items():
+        now, service = scenario.cluster.resources[name], name.removeprefix("Agent of ")
+        assert scenario.cluster.first_owner(now.group) == lived.owners[service]
+        assert (now.group, now.type, now.depends_on) == (was.group, was.type, was.depends_on)
+        assert (now.possible_owners or tuple(lived.nodes)) == was.possible_owners
+        assert now.checkpoints == (() if name in missing else was.checkpoints)
+        assert now.online is (service not in stopped)
+    for node in lived.nodes:
+        for key in (VENDOR, *(SERVICES / name for name in lived.owners)) if node != lived.down else ():
+            there: KeyTree = world.machines[node].registry.root.at(key) or EMPTY
+            begins = scenario.registry[node].at(key) or EMPTY
+            for name in (name for name in missing if lived.owners[name] == node):
+                begins = begins if key != VENDOR else begins.without_key((name,))  # its checkpoint needs one
+            assert {change.name for change in diff(there, begins)} <= SECRETS
+
+
+# --- one cluster by hand ------------------------------------------------------------------------------------
+
+KEY = VENDOR / "Print"
+SMALL = rf"""
+scenario: two nodes, and NODE2 has had the role
+cluster:
+  nodes: [NODE1, NODE2]
+  groups: {{G: {{resources: {{Spooler: {{type: Generic Service, checkpoints: ['{KEY}']}}}}}}}}
+registry:
+  all:
+    {KEY.hklm}: {{Port: 80}}
+    HKLM\SOFTWARE\Contoso\Other: {{Port: 80}}
+    HKLM\SOFTWARE\Fabrikam\App: {{Port: 80}}
+steps:
+  - {{at: 1min, do: Move-ClusterGroup G -Node NODE2}}
+  - {{at: 2min, do: Move-ClusterGroup G -Node NODE1}}
+  - {{at: 3min, on: NODE2, do: 'reg add {KEY.hklm} /v Port /t REG_DWORD /d 81 /f'}}
+"""
+EDIT = ("Spooler", KEY.hklm, "Port", "NODE2")
+
+
+def small(folder: Path, registry: dict[str, KeyTree] | None = None, more: str = "", **given: object) -> Collector:
+    """A run of `SMALL`, with `more` steps, collected."""
+    scenario = failsim.loads(SMALL + more)
+    run = begun(scenario if registry is None else replace(scenario, registry=registry))
+    return Collector(run, run.finish(), folder, **given)
+
+
+def test_the_command_writes_the_script_which_is_powershell(capfdbinary: pytest.CaptureFixture[bytes]) -> None:
+    """Pure ASCII: Windows PowerShell reads a file without a byte-order mark in the machine's code page."""
+    tree_sitter = pytest.importorskip("tree_sitter", reason="needs the extra test")
+    grammar = pytest.importorskip("tree_sitter_pwsh", reason="needs the extra test")
+    with pytest.raises(SystemExit):
+        main(["collector"], prog_name="failsim")
+    script = capfdbinary.readouterr().out
+    assert script.isascii()
+    assert script.count(b"\n") == script.count(b"\r\n"), "Notepad shows lines"
+    assert not tree_sitter.Parser(tree_sitter.Language(grammar.language())).parse(script).root_node.has_error
+
+
+def test_it_says_what_it_takes_before_it_takes_it(tmp_path: Path) -> None:
+    said = small(tmp_path).said
+    assert said.index("  SOFTWARE\\Contoso") < said.index("Reading NODE1 ...")
+    said = small(tmp_path / "none", list=True, only=True, keys="HKLM:\\SOFTWARE\\Fabrikam\\, SOFTWARE\\No").said
+    assert [line for line in said if line.startswith("  ")] == [
+        "  SOFTWARE\\Contoso\\Print",
+        "  SOFTWARE\\Fabrikam",
+        "  SOFTWARE\\No",
+    ]
+    assert not (tmp_path / "none").exists(), "-List takes nothing"
+
+
+def test_what_it_writes_of_the_cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """NODE3 never had the role, so its log tells no change; NODE4 is down."""
+    monkeypatch.setattr(f"{__name__}.SMALL", SMALL.replace("[NODE1, NODE2]", "[NODE1, NODE2, NODE3, NODE4]"))
+    small(tmp_path, more="  - {at: +1min, fault: crash, node: NODE4}\n", only=True, keys="SOFTWARE\\No")
+    about = json.loads((tmp_path / "cluster.json").read_text(encoding="utf-8"))
+    assert about["quorum"] == {"Type": "DiskOnly", "Resource": "Cluster Disk 1"}
+    assert about["absent"] == {f"NODE{number}": ["SOFTWARE\\No"] for number in (1, 2, 3)}
+    assert about["missed"] == ["NODE4: Down"]
+    assert about["states_since"].startswith("2025-12-31T23:00:02"), "where the last of the logs begins"
+    assert sorted(f"{each['Time'][14:16]} {each['Node']} {each['State']}" for each in about["states"]) == [
+        "01 NODE1 Offline",
+        "01 NODE2 Online",
+        "02 NODE1 Online",
+        "02 NODE2 Offline",
+    ]
+    assert not (tmp_path / "NODE4").exists()
+
+
+def test_it_writes_over_no_other_cluster(tmp_path: Path) -> None:
+    small(tmp_path)
+    with pytest.raises(CollectorError, match="already contains a collected cluster"):
+        small(tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("given", "kind", "missed"),
+    [
+        ({}, "edited", []),
+        ({"closed": ("NODE2",)}, "edited", []),  # read from NODE1
+        ({"silent": ("NODE2",)}, "differs", ["NODE2: Microsoft-Windows-FailoverClustering/Operational"]),
+        pytest.param({"compiles": False}, "differs", [], marks=pytest.mark.ci),  # no times of keys; a second pwsh
+        ({"locked": ("Other",)}, "edited", ["NODE1: HKLM\\SOFTWARE\\Contoso", "NODE2: HKLM\\SOFTWARE\\Contoso"]),
+    ],
+)
+def test_it_goes_on_where_something_cannot_be_read_and_notes_it(
+    tmp_path: Path, given: dict[str, object], kind: str, missed: list[str]
+) -> None:
+    small(tmp_path, **given)
+    result = audit(tmp_path)
+    assert found(result) == {(kind, *EDIT)}, result.missed
+    assert [each.rpartition(": ")[0] for each in result.missed] == missed
+
+
+def test_what_changed_on_both_nodes_is_not_said_to_be_an_edit_of_one(tmp_path: Path) -> None:
+    """Only keys have times: what is new on the host looks as if it had been taken away elsewhere."""
+    small(tmp_path / "one")
+    (finding,) = audit(tmp_path / "one").findings
+    assert "Port was changed on NODE2 while Spooler was not running there" in finding.why
+    small(
+        tmp_path / "both", more=f"  - {{at: +1min, on: NODE1, do: 'reg add {KEY.hklm} /v Jobs /t REG_DWORD /d 7 /f'}}"
+    )
+    jobs, port = audit(tmp_path / "both").findings
+    assert (jobs.value, port.value) == ("Jobs", "Port")
+    assert all("Check which value is correct" in each.why for each in (jobs, port))
+
+
+SECRET = {
+    "Password": "a", "PwdFile.Main": "a", "api key": "a", "Session token": "a", "Connection": "Data Source=x;User=y",
+    "Json": '{"password": "a"}', "Xml": "<Secret>a</Secret>", "Url": "https://me:a@host/", "Line": "x --token a",
+    "api_key": "a", "SmtpPass": "a", "Start": "plink.exe -pw a", "Share": "SharedAccessSignature=a",
+}  # fmt: skip
+PLAIN = {
+    "Port": "80",
+    "Path": "C:\\Tokens",
+    "Mail": "me@host",
+    "Url 2": "https://host/?at=@",
+    "Bypass2": "a",
+    "Pwsh": "a b",
+}
+
+
+def _values(cluster: Cluster, node: str, key: KeyPath) -> dict[str, object]:
+    tree = cluster.registry[node].key(key)
+    assert tree is not None
+    return {name: value.plain() for name, value in tree.values}
+
+
+def test_secrets_are_taken_as_hashes_that_tell_only_whether_they_are_equal(tmp_path: Path) -> None:
+    values = [(name, Value.sz(text)) for name, text in (SECRET | PLAIN).items()]
+    tree = KeyTree.built([*values, ("PasswordExpires", Value.dword(1)), ("Secret pin", Value.dword(4711))])
+    tree = tree.with_value(("Passwords",), "sa", Value.sz("a")).with_value(("Token service",), "Port", Value.sz("80"))
+    other = tree.with_value((), "Password", Value.sz("b"))
+    small(tmp_path, {"NODE1": EMPTY.with_key(KEY, tree), "NODE2": EMPTY.with_key(KEY, other)})
+    cluster = read_cluster(tmp_path)
+    here = _values(cluster, "NODE1", KEY)
+    assert {name for name, text in here.items() if str(text).startswith("(masked ")} == {*SECRET, "Secret pin"}
+    assert {name: here[name] for name in PLAIN} == PLAIN
+    assert here["PasswordExpires"] == 1
+    assert str(_values(cluster, "NODE1", KEY / "Passwords")["sa"]).startswith("(masked ")
+    assert _values(cluster, "NODE1", KEY / "Token service") == {"Port": "80"}
+
+
+def test_a_checkpoint_of_a_32_bit_program_is_found_where_its_keys_are(tmp_path: Path) -> None:
+    key = KeyPath.parse(r"SOFTWARE\Wow6432Node\Contoso\Print")
+    gone = "".join(f"  - {{at: +1min, on: {node}, do: 'reg delete {KEY.hklm} /f'}}\n" for node in ("NODE1", "NODE2"))
+    tree = EMPTY.with_value(key, "Port", Value.dword(80)).with_key(KEY)
+    edit = f"  - {{at: +1min, on: NODE2, do: 'reg add {key.hklm} /v Port /t REG_DWORD /d 81 /f'}}\n"
+    small(tmp_path, dict.fromkeys(("NODE1", "NODE2"), tree), gone + edit, only=True)
+    assert found(audit(tmp_path)) == {("edited", "Spooler", key.hklm, "Port", "NODE2")}

@@ -1,0 +1,181 @@
+"""What was not collected is unknown, for audits and for procedures, and stays so through `failsim import`."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from failsim import Scenario, ScenarioError, audit, import_cluster, load, loads, run, runbook
+from failsim.registry import EMPTY, KeyPath, Value, write_hive, write_reg
+from failsim.report.page.audit import audit_page
+from tests.cli.test_command_line import called
+from tests.inventory.collected import stamp
+
+KEY = KeyPath.parse(r"SOFTWARE\Contoso\App")
+APP, OTHER = r"HKLM:\SOFTWARE\Contoso\App", r"HKLM:\SOFTWARE\Contoso\Other"
+TREE = EMPTY.with_value((), "Port", Value.dword(80)).with_value((), "Token", Value.sz("(masked 0A1B)"))
+EDITED = TREE.with_value((), "Port", Value.dword(81))
+PARAMETERS = {"ServiceName": "AppSvc", "Level": -1, "Hosts": ["a", "b"], "Text": "hex:01", "Secret": "(masked)"}
+
+
+def collect(folder: Path, files: dict[str, Any], **more: Any) -> Path:
+    """A collected cluster whose resource App runs on NODE1."""
+    for name, tree in {"NODE1/registry.reg": TREE, **files}.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(write_hive(tree) if name.endswith(".hiv") else write_reg(tree, KEY))
+    resource = {"Name": "App", "Type": "Generic Service", "OwnerGroup": "G", "State": "Online"}
+    about = {
+        "cluster": "PROD",
+        "nodes": [{"Name": "NODE1"}, {"Name": "NODE2"}],
+        "groups": [{"Name": "G", "OwnerNode": "NODE1"}],
+        "resources": [{**resource, "RegistryCheckpoints": [str(KEY)], "Parameters": PARAMETERS}],
+        **more,
+    }
+    (folder / "cluster.json").write_text(json.dumps(about), encoding="utf-8")
+    return folder
+
+
+@pytest.mark.parametrize(
+    ("files", "more", "reason"),
+    [
+        ({}, {}, "The registry of NODE2 was not read"),
+        ({}, {"absent": {"NODE2": [r"SOFTWARE\Fabrikam"]}}, "Some checkpointed keys were not read on NODE2"),
+        ({"NODE2/a.reg": EDITED, "NODE2/b.reg": TREE}, {}, "NODE2/b.reg and another export of NODE2 disagree"),
+        ({"NODE2/a.reg": TREE, "NODE2/b.reg": EMPTY}, {}, "Port and 1 more"),
+        ({"NODE2/a.reg": TREE, "NODE2/b.hiv": EDITED}, {"hives": {"NODE2/b.hiv": KEY.hklm}}, "NODE2/b.hiv and"),
+        ({"NODE2/a.reg": TREE}, {"missed": ["checkpoints of Db: denied"]}, "checkpoints of Db could not be listed"),
+    ],
+)
+def test_an_audit_with_a_gap_is_inconclusive(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], files: dict[str, Any], more: dict[str, Any], reason: str
+) -> None:
+    status, out, _ = called(capsys, "audit", str(collect(tmp_path, files, **more)), "--json")
+    result = json.loads(out)
+    assert (status, result["passed"], result["findings"]) == (3, False, [])
+    assert reason in result["inconclusive"][0]
+    page = audit_page(audit(tmp_path))
+    assert "INCONCLUSIVE" in page
+    assert reason in page
+
+
+def test_two_exports_that_agree_pass(tmp_path: Path) -> None:
+    result = audit(collect(tmp_path, {"NODE2/a.reg": TREE, "NODE2/b.reg": TREE}))
+    assert (result.exit_code, result.passed) == (0, True)
+
+
+@pytest.mark.parametrize(
+    ("arrival", "written", "kinds"),
+    [
+        (["WaitingToComeOnline", "OfflineDueToProvider"], 5, ["edited"]),
+        (["Failed"], 5, ["edited"]),
+        (["Offline"], 5, ["edited"]),
+        (["Failed"], 10.25, ["differs"]),  # the restore of the failed move may have written the key
+        (["Online", "Offline"], 5, []),  # a restore has replaced the edit; this is an old copy
+        (["Failed"], 0.5, []),  # written while the resource ran there
+    ],
+)
+def test_a_failed_move_hides_no_edit(tmp_path: Path, arrival: list[str], written: float, kinds: list[str]) -> None:
+    log = [(0, "NODE2", "Online"), (1, "NODE2", "Offline"), (2, "NODE1", "Online"), (10, "NODE1", "Offline")]
+    log += [(10.5 + at / 10, "NODE2", state) for at, state in enumerate(arrival)] + [(11, "NODE1", "Online")]
+    folder = collect(
+        tmp_path,
+        {"NODE2/a.reg": EDITED},
+        states=[{"Time": stamp(at), "Resource": "App", "Node": node, "State": state} for at, node, state in log],
+        states_since=stamp(-1),
+        written={"NODE2": {KEY.hklm: stamp(written)}},
+    )
+    assert [finding.kind for finding in audit(folder).findings] == kinds
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Scenario:
+    """NODE2 was not read."""
+    return import_cluster(collect(tmp_path_factory.mktemp("collected"), {}, absent={"NODE1": [r"SOFTWARE\Gone"]}))
+
+
+def test_import_keeps_what_was_collected(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    folder = collect(
+        tmp_path / "in", {"NODE2/a.reg": EDITED, "NODE2/b.reg": TREE}, absent={"NODE1": ["SOFTWARE\\Gone"]}
+    )
+    assert called(capsys, "import", str(folder), "--out", str(tmp_path / "my.yaml"))[0] == 0
+    scenario = load(tmp_path / "my.yaml")
+    assert scenario.cluster.name == "PROD"
+    assert scenario.cluster.collected == {"NODE1": (KEY, KeyPath.parse("SOFTWARE\\Gone")), "NODE2": (KEY,)}
+    properties = {name: value.plain() for name, value in scenario.cluster.resources["App"].properties.items()}
+    assert properties == {**PARAMETERS, "Level": 0xFFFFFFFF}
+    assert scenario.registry["NODE2"].at(KEY).value("Port") == Value.sz("(not collected)")
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        f"Test-Path {OTHER}",
+        f"(Get-ItemProperty {OTHER} -ErrorAction SilentlyContinue).Mode",
+        r"(Get-ItemProperty HKLM:\SOFTWARE\Contoso).Mode",
+        r"Get-ChildItem HKLM:\SOFTWARE\Contoso | Where-Object PSChildName -eq Other",
+        r"Test-Path HKLM:\SOFTWARE\Contoso\O*",
+        r"[Microsoft.Win32.Registry]::LocalMachine.OpenSubKey('SOFTWARE\Contoso\Other')",
+        r"[Microsoft.Win32.Registry]::GetValue('HKEY_LOCAL_MACHINE\SOFTWARE\Contoso\Other', 'Mode', $null)",
+        r"reg query HKLM\SOFTWARE\Contoso\Other /v Mode",
+        f"Invoke-Command NODE2 {{ Test-Path {APP}\\Sub }}",
+        f"Invoke-Command NODE2 {{ Test-Path {APP} }}",
+        f"Invoke-Command NODE2 {{ Test-Path {APP}* }}",
+        f"Invoke-Command NODE2 {{ Get-Item {APP} }}",
+        r"reg query \\NODE2\HKLM\SOFTWARE\Contoso\App",
+        r"[Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine','NODE2').OpenSubKey('SOFTWARE\Contoso\App')",
+        f"(Get-ItemProperty {APP}).Token -eq 'old'",
+        f"(Get-ItemPropertyValue {APP} Token) -like 'o*'",
+        f"(Get-Item {APP}).GetValue('Token') -eq 'old'",
+        r"(reg query HKLM\SOFTWARE\Contoso\App /v Token) -match 'old'",
+        "(Get-ClusterResource App | Get-ClusterParameter Secret).Value -eq 'old'",
+    ],
+)
+def test_a_condition_on_what_was_not_collected_is_unresolved(cluster: Scenario, condition: str) -> None:
+    text = f"if ({condition}) {{\nSet-ItemProperty {APP} Port 1 }}"
+    verdict = run(runbook("a.ps1", cluster, text=text))
+    assert not verdict.writes
+    assert [entry.location.line for entry in verdict.unresolved] == [2]
+
+
+@pytest.mark.parametrize("query", ['/v Token | find "old"', "/f old /d", ""])
+def test_a_batch_file_cannot_see_through_a_mask(cluster: Scenario, query: str) -> None:
+    key = r"HKLM\SOFTWARE\Contoso\App"
+    asks = f"{key} {query}" if query else r"HKLM\SOFTWARE\Contoso\Other"
+    verdict = run(runbook("a.cmd", cluster, text=f"reg query {asks} && reg add {key} /v Port /d 1 /f"))
+    assert not verdict.writes
+    assert verdict.unresolved
+
+
+def test_the_remedy_names_the_key_to_collect(cluster: Scenario) -> None:
+    text = f"if (Test-Path {OTHER}) {{ Set-ItemProperty {APP} Port 1 }}"
+    (entry,) = run(runbook("a.ps1", cluster, text=text)).unresolved
+    assert r"-Keys 'HKLM\SOFTWARE\Contoso\Other'" in entry.remedy
+
+
+@pytest.mark.parametrize("path", [f"{APP}\\Sub", r"HKLM:\SOFTWARE\Gone"])
+def test_what_was_collected_is_known_to_be_absent(cluster: Scenario, path: str) -> None:
+    verdict = run(runbook("a.ps1", cluster, text=f"if (!(Test-Path {path})) {{ Set-ItemProperty {path} A 1 }}"))
+    assert ([write.fate for write in verdict.writes], list(verdict.unresolved)) == (["rejected"], [])
+
+
+def test_a_write_to_an_uncollected_key_is_judged_on_an_assumption(cluster: Scenario) -> None:
+    verdict = run(runbook("a.ps1", cluster, text=f"Set-ItemProperty {OTHER} Mode 1"))
+    assert [write.fate for write in verdict.writes] == ["unprotected"]
+    assert any("Other was not collected" in entry.why for entry in verdict.assumptions)
+
+
+@pytest.mark.parametrize(
+    ("stated", "problem"),
+    [
+        (r"collected: {NODE9: ['HKLM\SOFTWARE\A']}", "unknown node"),
+        ("collected: {all: [A]}", "invalid registry key 'A'"),
+        ("groups: {G: {resources: {R: {parameters: {RestartAction: 1}}}}}", "move it to 'properties'"),
+        ("groups: {G: {resources: {R: {parameters: {a: 1, A: 2}}}}}", "duplicate parameter"),
+    ],
+)
+def test_a_mistake_in_the_new_keys_is_reported(stated: str, problem: str) -> None:
+    with pytest.raises(ScenarioError, match=problem):
+        loads(f"scenario: S\ncluster:\n  nodes: [NODE1]\n  {stated}\n")

@@ -1,0 +1,53 @@
+"""The page of an audit: findings with what to type, on a screen and on a telephone."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+from axe_playwright_python.sync_playwright import Axe
+
+from failsim import audit
+from failsim.registry import EMPTY, KeyPath, Value, write_reg
+from failsim.report.page.audit import audit_page
+from tests.report.page.conftest import Opened
+
+KEY = KeyPath.parse("SOFTWARE\\Contoso\\<b>Spooler & Co</b>")
+
+
+@pytest.fixture
+def page(tmp_path: Path) -> str:
+    """Of a cluster whose names would be HTML."""
+    for node, port in (("NODE1", 80), ("NODE2", 81)):
+        (tmp_path / node).mkdir()
+        tree = EMPTY.with_value((), "<script>alert(1)</script>", Value.dword(port))
+        (tmp_path / node / "1.reg").write_bytes(write_reg(tree, KEY))
+        (tmp_path / node / "2.reg").write_bytes(write_reg(tree, KeyPath.parse("SOFTWARE\\Contoso\\Other")))
+    about = {
+        "cluster": "<i>CL</i>",
+        "nodes": [{"Name": "NODE1"}, {"Name": "NODE2"}, {"Name": "NODE3"}],
+        "groups": [{"Name": "G", "OwnerNode": "NODE1"}],
+        "resources": [{"Name": "App", "OwnerGroup": "G", "State": "Online", "RegistryCheckpoints": [str(KEY)]}],
+    }
+    (tmp_path / "cluster.json").write_text(json.dumps(about), encoding="utf-8")
+    return audit_page(audit(tmp_path))
+
+
+def test_it_says_what_differs_what_to_type_and_what_is_held(page: str, opened: Opened) -> None:
+    there = opened(page)
+    headline = "INCONCLUSIVE: 2 findings to review; the collected data is incomplete or conflicting."
+    assert there.locator("h1").inner_text() == headline
+    assert there.locator(".headline p").inner_text() == "Registry checkpoint audit of <i>CL</i>"
+    assert there.locator("pre").first.inner_text().startswith(f'reg add "\\\\NODE1\\{KEY.hklm}"')
+    held, bare = (" ".join(row.split()) for row in there.locator("tbody tr").all_inner_texts())
+    assert "App checkpointed 1 value differs on NODE2; not collected on NODE3" in held
+    assert "not checkpointed 1 value differs on NODE2" in bare
+
+
+@pytest.mark.parametrize(("width", "scheme"), [(390, "light"), (1280, "dark")])
+def test_everybody_can_read_it(page: str, opened: Opened, width: int, scheme: str) -> None:
+    there = opened(page, width=width, scheme=scheme)
+    assert there.evaluate("document.documentElement.scrollWidth") <= width
+    found = Axe().run(there)
+    assert found.violations_count == 0, found.generate_report()

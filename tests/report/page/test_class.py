@@ -1,0 +1,97 @@
+"""In front of a class: runs that move together, no tick beside a loss, a question before its answer."""
+
+import pytest
+
+import failsim
+from failsim.cli import main
+from failsim.judge.wording import clock
+from failsim.report.page import comparison, page
+from failsim.report.page.registries import registries
+from tests.library import scenario
+from tests.report.page.conftest import PAINTED
+
+RECORD_LABELS = """() => {
+    window.labels = [];
+    const paint = CanvasRenderingContext2D.prototype.fillText;
+    CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {
+        window.labels.push([text, x + this.measureText(text).width <= this.canvas.clientWidth + 1]);
+        return paint.call(this, text, x, y);
+    };
+}"""
+
+CLIPPED = """() => [...document.querySelectorAll("main *:not(.hidden, .hidden *, .comparison h2, .events *)")]
+    .filter((each) => getComputedStyle(each).overflowX !== "visible" && each.scrollWidth > each.clientWidth + 1)
+    .map((each) => each.outerHTML.slice(0, 80))"""
+
+
+def test_the_demo_page_fits_a_720p_projector(opened, tmp_path):
+    """At every change, both runs show the edited value without scrolling, and no label is cut off."""
+    with pytest.raises(SystemExit):
+        main(["demo", "--page", str(tmp_path / "demo.html")], prog_name="failsim")
+    there = opened((tmp_path / "demo.html").read_text(encoding="ascii"))
+    there.evaluate(RECORD_LABELS)
+    there.set_viewport_size({"width": 1280, "height": 720})
+    there.wait_for_function("labels.length > 0")
+    values = set()
+    for _ in range(8):
+        there.evaluate(PAINTED)
+        boxes = [each.bounding_box() for each in there.locator("tr[data-row], canvas, .transport").all()]
+        assert len(boxes) == 6
+        assert all(box["y"] + box["height"] <= 720 for box in boxes)
+        assert there.evaluate(CLIPPED) == []
+        values.add(tuple(there.locator("tr[data-row] td[data-place='0'] .data").all_inner_texts()))
+        there.keyboard.press("ArrowRight")
+    assert {("80", "80"), ("8080", "8080"), ("80", "8080")} <= values
+    labels = there.evaluate("labels")
+    assert all(inside and "\u2026" not in text for text, inside in labels)
+    assert {"reg add", "reverted"} <= {text for text, _ in labels}
+
+
+def test_arrow_keys_go_from_change_to_change_in_both_runs(opened):
+    """The cure makes changes of its own between those of the loss: no press passes over one."""
+    runs = [failsim.run(scenario(name)) for name in ("offline-edit", "online-edit")]
+    there = opened(comparison(dict(zip(("typed", "advised"), runs, strict=True))))
+    clocks = there.locator("[data-part=moment]")
+    times = {run.history[event].at for run in runs for event in registries(run.reading)["deltas"][0]}
+    for at in sorted(times):
+        there.keyboard.press("ArrowRight")
+        while clock(at) not in (shown := " ".join(clocks.all_inner_texts())):  # several changes at one instant
+            there.keyboard.press("ArrowRight")
+            assert shown != " ".join(clocks.all_inner_texts()), f"the change at {clock(at)} is passed over"
+    for _ in range(20):
+        there.keyboard.press("ArrowLeft")
+    assert clocks.all_inner_texts() == ["at 0 s", "at 0 s"]
+
+
+def test_an_expected_loss_has_no_tick(opened):
+    there = opened(page(failsim.run(scenario("offline-edit"))))
+    assert there.locator(".outcome").get_attribute("class") == "outcome expected"
+    assert there.locator(".outcome").inner_text() == "Result: lost, as expected"
+    there = opened(page(failsim.run(scenario("online-edit"))))
+    assert there.locator(".outcome").get_attribute("class") == "outcome passed"
+
+
+def test_a_question_hides_its_answer_until_it_is_asked_for(opened):
+    run = failsim.run(scenario("offline-edit"))
+    there = opened(page(run, guess=True))
+    before = there.locator("body").inner_text()
+    assert "reg add" in before
+    for told in (run.begin.scenario, "lost", "revert", "restored", "offline-edit", "expected"):
+        assert told not in before
+    there.get_by_role("button", name="Show the answer").click()
+    after = there.locator("body").inner_text()
+    assert run.begin.scenario in after
+    assert "edit is lost (offline-edit)" in " ".join(after.split())
+
+
+def test_a_projector_shows_the_registries_and_a_telephone_every_node(opened):
+    run = failsim.run(scenario("offline-edit"))
+    for text in (page(run), comparison({"one": run, "other": run})):
+        there = opened(text, width=1280)
+        there.set_viewport_size({"width": 1280, "height": 800})
+        box = there.locator("tr[data-row]").first.bounding_box()
+        assert box["y"] + box["height"] <= 800
+    there = opened(page(failsim.run(scenario("node-by-node"))), width=390)
+    cells = there.locator("tr[data-row]").first.locator("td")
+    assert cells.count() == 6
+    assert all(cells.nth(at).bounding_box()["x"] + cells.nth(at).bounding_box()["width"] <= 390 for at in range(6))

@@ -1,0 +1,43 @@
+"""Runs side by side: what differs is marked, and they move in time together."""
+
+from __future__ import annotations
+
+import pytest
+from axe_playwright_python.sync_playwright import Axe
+
+import failsim
+from failsim.report.page import comparison
+from tests.library import scenario
+from tests.report.page.conftest import Opened
+
+
+def compared(*policies: str) -> str:
+    return comparison({policy: failsim.run(scenario("offline-edit"), policy=policy) for policy in policies})
+
+
+def test_what_differs_is_marked(opened: Opened) -> None:
+    there = opened(compared("overwrite", "merge"))
+    row = there.locator(".comparison tbody tr")
+    assert row.get_attribute("class") == "differs"
+    assert row.inner_text().split() == ["edit≠", "lost", "(offline-edit)", "kept"]
+
+
+def test_they_move_in_time_together(opened: Opened) -> None:
+    there = opened(compared("overwrite", "merge"), at="#at=17")
+    cells = there.locator("tr[data-row] td[data-place='0'] .data")
+    assert cells.all_inner_texts() == ["8080", "8080"]
+    there.keyboard.press("End")
+    assert cells.all_inner_texts() == ["80", "8080"]
+    there.keyboard.press("Home")
+    assert cells.all_inner_texts() == ["80", "80"]
+
+
+def test_everybody_can_use_it(opened: Opened) -> None:
+    there = opened(compared("quarantine", "merge"), at="#at=20.1")
+    found = Axe().run(there)
+    assert not found.response["violations"], found.generate_report()
+
+
+def test_one_run_is_no_comparison() -> None:
+    with pytest.raises(ValueError, match="needs two or more runs"):
+        comparison({"overwrite": failsim.run(scenario("offline-edit"))})

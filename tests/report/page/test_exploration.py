@@ -1,0 +1,253 @@
+"""What a sweep or a check came to: shares, the loss map, and the way from an outcome to its run."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from axe_playwright_python.sync_playwright import Axe
+from playwright.sync_api import Locator, Page, expect
+
+import failsim
+from failsim.explore.sweep import sweep
+from failsim.history.fates import Fate
+from failsim.report.page import exploration
+from failsim.report.page.exploration import explored
+from tests.library import scenario
+from tests.report.page.conftest import Opened
+
+SWEPT = "maintenance-window"
+
+WINDOWS = "step/1/1", "step/2/1"
+
+
+def region(fate: str, first: list[float], second: list[float], **together: list[float]) -> dict[str, Any]:
+    return {"fates": {"edit": fate}, "bounds": dict(zip(WINDOWS, (first, second), strict=True)), **together}
+
+
+MAP: dict[str, Any] = {
+    "complete": True,
+    "left": [],
+    "windows": {"step/1/1": [10.0, 40.0], "step/2/1": [20.0, 50.0]},
+    "regions": [
+        region("lost", [16, 40], [20, 44], difference=[0, 4]),
+        region("kept", [10, 40], [20, 50], difference=[4, 1e12]),
+        region("kept+lost", [20, 40], [20, 40], sum=[-1e12, 50]),
+    ],
+}
+
+
+def checked(label: str = "edit", **other: Any) -> dict[str, Any]:
+    """The document of a check, by hand."""
+    fates = {
+        "kept": {"schedules": 11, "replay": "a", "departures": []},
+        "lost": {"schedules": 3, "replay": "b", "departures": ["crash NODE1 at 3s", "step 1 (edit) at 2s"]},
+    }
+    return {
+        "scenario": "An edit and a crash",
+        "schedules": 14,
+        "complete": True,
+        "left": [],
+        "expected": True,
+        "passed": True,
+        "failures": [],
+        "counterexample": None,
+        "bounds": {"windows": {"step/1": [1.0, 3.0]}, "may": []},
+        "writes": {label: {"always": None, "fates": fates, "causes": {}, "without": 0}},
+        "anomalies": {},
+        **other,
+    }
+
+
+def said(there: Page, where: str) -> str:
+    """The words of a part of the page, however they stand."""
+    return " ".join((there.locator(where).text_content() or "").split())
+
+
+def slider(there: Page, window: str) -> Locator:
+    return there.get_by_role("slider", name=window)
+
+
+def swept() -> str:
+    result = sweep(scenario(SWEPT), seeds=20, jobs=1).to_json()
+    shares = [share for each in result["writes"].values() for share in each["fates"].values()]
+    runs = {share["replay"]: failsim.run(scenario(SWEPT), seed=share["first_seed"]) for share in shares}
+    return exploration(result, runs, loss_map=MAP)
+
+
+def test_from_an_outcome_to_its_run(opened: Opened) -> None:
+    there = opened(swept())
+    button = there.get_by_role("button", name="Show seed 0").first
+    fate = there.locator(".outcomes tbody tr").first.locator(".fate-word").inner_text()
+    button.click()
+    assert "seed 0" in there.locator(".settings").inner_text()
+    assert fate in there.locator("[data-part=verdict]").inner_text()
+    there.keyboard.press("ArrowRight")
+    assert "event 2 of" in there.locator("[data-part=clock]").inner_text()
+    button.click()
+    assert there.locator("article.run").count() == 1
+    there.get_by_role("button", name="Back to the results").click()
+    expect(button).to_be_focused()
+
+
+def test_a_check_says_of_each_write_whether_it_depends(opened: Opened) -> None:
+    there = opened(exploration(checked(), {"b": failsim.run(scenario("offline-edit"))}))
+    assert said(there, ".exploration .fates") == "edit depends on the timing: kept, lost"
+    assert "14 timings (complete search)" in said(there, ".exploration")
+    assert "PASS: the result is as expected for every possible timing" in said(there, ".exploration")
+    rows = there.locator(".outcomes tbody tr")
+    assert [" ".join(text.split()) for text in rows.all_inner_texts()] == [
+        "kept the default timing 11",
+        "lost crash NODE1 at 3s step 1 (edit) at 2s 3 Show run",
+    ]
+
+
+def test_a_check_that_is_not_complete_says_what_is_left(opened: Opened) -> None:
+    """And of what was always so, only that it was so far."""
+    document = checked(complete=False, passed=None, left=["7 forks"])
+    del document["writes"]["edit"]["fates"]["lost"]
+    there = opened(exploration(document, {}))
+    told = said(there, ".exploration")
+    assert "edit is kept in the timings checked" in told
+    assert "(incomplete search)" in told
+    assert "Inconclusive: 7 forks" in told
+    assert "PASS" not in told
+    document["writes"]["edit"]["fates"] = {}
+    told = said(opened(exploration(document, {})), ".exploration")
+    assert "edit made no registry change in the timings checked" in told
+
+
+def test_where_nothing_is_expected_nothing_holds(opened: Opened) -> None:
+    there = opened(exploration(checked(expected=False), {}))
+    assert "has no expectations" in said(there, ".exploration")
+    assert "PASS" not in said(there, ".exploration")
+
+
+def test_the_counterexample_opens(opened: Opened) -> None:
+    lost = checked(passed=False, failures=["writes: edit: expected kept, found lost"], counterexample="b")
+    there = opened(exploration(lost, {"b": failsim.run(scenario("offline-edit"))}))
+    there.keyboard.press("Tab")
+    button = there.get_by_role("button", name="Show the simplest failing run")
+    button.focus()
+    there.keyboard.press("Enter")
+    assert there.locator("article.run h2").inner_text() == "Simplest failing run"
+    there.keyboard.press("ArrowRight")
+    assert "event 2 of" in there.locator("[data-part=clock]").inner_text()
+
+
+# --- the loss map ---------------------------------------------------------------------------------------------------
+
+
+def test_the_map_tells_the_fate_at_every_instant(opened: Opened) -> None:
+    """To the microsecond what the map itself says: at corners, beside edges, and in between."""
+    drawing = failsim.loss_map(scenario("race-with-failover"), "edit", "step/2")
+    document = drawing.to_json()
+    there = opened(exploration(checked(), {}, loss_map=document))
+    sliders = there.locator(".sliders input")
+    ends = [tuple(round(end * 1_000_000) for end in window) for window in document["windows"].values()]
+    for first in (*ends[0], 11_000_000, 25_000_000, 39_999_999):
+        for apart in (-1, 0, 1, 299_999, 300_000, 300_001, 5_000_000):
+            second = min(max(first + apart, ends[1][0]), ends[1][1])
+            for slider, time in ((sliders.nth(0), first), (sliders.nth(1), second)):
+                slider.evaluate(
+                    "(range, to) => { range.value = to; range.dispatchEvent(new Event('input', {bubbles: true})); }",
+                    time,
+                )
+            wanted = sorted({fate for fates in drawing.fates(first, second) for _, fate in fates})
+            assert there.locator(".reading .fate-word").all_inner_texts() == wanted, (first, second)
+
+
+def test_keys_go_to_where_other_fates_begin(opened: Opened) -> None:
+    """Each key is the slider's alone: no run is stepped by it."""
+    there = opened(exploration(checked(), {"b": failsim.run(scenario("offline-edit"))}, loss_map=MAP))
+    there.get_by_role("button", name="Show run: lost").click()
+    first, told = slider(there, "step 1"), []
+    for key in ("Home", "PageUp", "PageUp", "Shift+ArrowLeft", "PageDown", "ArrowRight", "End"):
+        first.press(key)
+        told.append(first.get_attribute("aria-valuetext"))
+    assert told == [
+        "10 s: kept",
+        "16 s: kept or lost",
+        "16.000001 s: lost",
+        "16 s: kept or lost",
+        "15.999999 s: kept",
+        "16.149999 s: lost",
+        "40 s: this timing cannot occur",
+    ]
+    assert "event 1 of" in there.locator("[data-part=clock]").inner_text()
+
+
+def test_the_pointer_asks_as_well(opened: Opened) -> None:
+    there = opened(exploration(checked(), {}, loss_map=MAP))
+    box = there.locator(".map .ground").bounding_box()
+    assert box is not None
+    there.mouse.move(box["x"] + 3, box["y"] + 3)
+    assert said(there, ".reading") == "edit is kept"
+    there.mouse.move(box["x"] + box["width"] - 3, box["y"] + box["height"] - 3)
+    assert said(there, ".reading") == "this timing cannot occur"
+
+
+def test_fates_differ_in_more_than_colour(opened: Opened) -> None:
+    every = [*Fate, "kept+lost"]
+    regions = [region(fate, [10, 11 + at], [20, 50]) for at, fate in enumerate(every)]
+    there = opened(exploration(checked(), {}, loss_map={**MAP, "regions": regions}))
+    hatches = there.locator(".map pattern path").evaluate_all("paths => paths.map(path => path.getAttribute('d'))")
+    assert len(set(hatches)) == len(hatches) == len(Fate)
+    assert there.locator(".map polygon").count() == len(every) + 1
+
+
+def test_one_window_has_a_row_for_each_fate(opened: Opened) -> None:
+    one = {
+        "complete": True,
+        "left": [],
+        "windows": {"step/1/1": [10.0, 40.0]},
+        "regions": [
+            {"fates": {"edit": fate}, "bounds": {"step/1/1": bounds}}
+            for fate, bounds in (("kept", [10, 20]), ("lost", [10, 40]))
+        ],
+    }
+    there = opened(exploration(checked(), {}, loss_map=one), width=420)
+    tops = there.locator(".map polygon").evaluate_all("shapes => shapes.map(shape => shape.getBBox().y)")
+    assert len(set(tops)) == 2
+    slider(there, "step 1").press("PageUp")
+    assert said(there, ".reading") == "edit is lost"
+    assert slider(there, "step 1").get_attribute("aria-valuetext") == "20.000001 s: lost"
+    assert there.evaluate("document.documentElement.scrollWidth") == 420
+
+
+def test_nothing_of_a_check_runs(opened: Opened) -> None:
+    """Labels and windows of somebody who means no good are text."""
+    name = "<img src=x onerror=alert(1)></script>"
+    document = checked(name, failures=[name], left=[name], scenario=name)
+    regions = [{**each, "fates": {name: "lost"}} for each in MAP["regions"]]
+    there = opened(exploration(document, {}, loss_map={**MAP, "left": [name], "regions": regions}))
+    assert there.locator("img").count() == 0
+    assert there.locator("script").count() == 2
+    assert there.locator(".reading bdi").inner_text() == name
+    assert there.locator(".exploration .fates bdi").first.inner_text() == name
+
+
+def test_regions_are_cut_by_how_far_the_windows_are_apart() -> None:
+    """The outline of a region is its box, cut along the diagonals: here by hand."""
+    drawn = explored(checked(), MAP, [])["map"]["regions"]
+    assert drawn[0]["outline"] == [(16, 20), (20, 20), (40, 40), (40, 44)]
+    assert drawn[1]["outline"] == [(10, 20), (16, 20), (40, 44), (40, 50), (10, 50)]
+    assert drawn[2]["outline"] == [(20, 20), (30, 20), (20, 30)]
+    assert drawn[1]["words"].endswith("step 2 minus step 1 is at least 4 s")
+
+
+@pytest.mark.parametrize("scheme", ["light", "dark"])
+def test_everybody_can_use_it(scheme: str, opened: Opened) -> None:
+    there = opened(swept(), scheme=scheme)
+    there.get_by_role("button", name="Show seed 0").first.click()
+    found = Axe().run(there)
+    assert not found.response["violations"], found.generate_report()
+
+
+@pytest.mark.parametrize("scheme", ["light", "dark"])
+def test_everybody_can_use_a_check(scheme: str, opened: Opened) -> None:
+    lost = checked(passed=False, failures=["edit: expected kept"], counterexample="b", left=["7 forks"], complete=False)
+    there = opened(exploration(lost, {"b": failsim.run(scenario("offline-edit"))}, loss_map=MAP), scheme=scheme)
+    there.locator(".loss-map summary").click()
+    found = Axe().run(there)
+    assert not found.response["violations"], found.generate_report()

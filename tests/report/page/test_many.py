@@ -1,0 +1,69 @@
+"""Very many events: they are gathered, never left out; and what is searched for is found."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import Page, Position, expect
+
+from failsim.report.page import page
+from tests.benchmarks.page import busy
+from tests.report.page.conftest import Opened
+
+COUNT = 4_000
+
+
+@pytest.fixture
+def there(opened: Opened) -> Page:
+    return opened(page(busy(COUNT)))
+
+
+def found(there: Page) -> str:
+    """How many events the list has."""
+    return there.locator("[data-part=count]").inner_text().split()[0]
+
+
+def test_the_list_has_only_the_lines_in_sight(there: Page) -> None:
+    lines = there.locator("[data-part=events] .line")
+    assert lines.count() < 80
+    there.keyboard.press("End")
+    there.keyboard.press("ArrowLeft")
+    count = found(there).replace(",", "")
+    expect(there.locator(f"[data-part=events] .line[aria-posinset='{count}']")).to_be_visible()
+    assert lines.count() < 80
+
+
+def test_marks_that_lie_on_each_other_are_counted(there: Page) -> None:
+    """A bar says how many events it stands for, of which fates; a click brings what it covers closer."""
+    canvas = there.locator("[data-part=canvas]")
+    row = there.locator(".row-label", has_text="registry").first.bounding_box()
+    frame = canvas.bounding_box()
+    assert row is not None
+    assert frame is not None
+    point: Position = {"x": frame["width"] / 2, "y": row["y"] + 11 - frame["y"]}
+    canvas.hover(position=point)
+    hint = there.locator("[data-part=hint]").inner_text()
+    assert "events (" in hint
+    assert "superseded" in hint
+    before = there.locator("[data-part=clock]").inner_text()
+    canvas.click(position=point)
+    assert there.locator("[data-part=clock]").inner_text() != before
+
+
+def test_what_is_searched_for_is_found(there: Page) -> None:
+    search = there.locator("[data-part=search]")
+    search.fill("version restored")
+    assert found(there) == str(COUNT // 500 - 1)
+    search.fill("LOST unsaved")  # a write is found by its fate and cause as well
+    assert there.locator("[data-part=events] .line").first.locator(".fate-word").inner_text() == "lost"
+    search.fill("")
+    there.locator(".chip", has_text="writes").click()
+    assert there.locator("[data-part=events] .fate").count() == 0
+    there.locator("[data-part=where]").select_option("NODE2")
+    assert found(there) == "0"
+
+
+def test_writes_of_a_kind_are_told_together(there: Page) -> None:
+    kinds = there.locator("details.kind")
+    kinds.first.locator("summary").click()
+    expect(kinds.first.locator(".card")).not_to_have_count(0)
+    assert there.locator(".card").count() <= 20

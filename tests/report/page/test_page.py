@@ -1,0 +1,234 @@
+"""The page of a run in a real browser: what it shows at any moment, its keys, strangers' text, and its size."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from axe_playwright_python.sync_playwright import Axe
+from playwright.sync_api import Page, expect
+
+import failsim
+from failsim.history.jsonl import to_lines
+from failsim.judge.verdict import Verdict
+from failsim.report.page import page
+from failsim.report.page.lanes import lanes
+from tests.library import NAMES, scenario
+from tests.report.page.conftest import Opened
+from tests.report.page.registries import folds, shown, text_of
+
+SAMPLED = (
+    "offline-edit",
+    "shared-key",
+    "damaged-checkpoint",
+    "lazy-flush",
+    "disk-loss",
+    "merged-edit",
+    "quarantined-edit",
+    "remove-edit-add",
+    "resurrected-value",
+    "volatile-subkey",
+    "other-view",
+    "torn-transaction",
+)
+"""Every way in which data comes into a place or leaves it."""
+
+
+def verdict(name: str) -> Verdict:
+    return failsim.run(scenario(name))
+
+
+def scrub(opened: Page, event: int) -> None:
+    """The scrubber, moved to an event (from 0) as a person's hand would."""
+    opened.locator("[data-part=scrubber]").evaluate(
+        "(range, to) => { range.value = to; range.dispatchEvent(new Event('input', {bubbles: true})); }", event
+    )
+
+
+def event_shown(opened: Page) -> int:
+    return int(opened.locator("[data-part=scrubber]").input_value())
+
+
+@pytest.mark.parametrize("name", SAMPLED)
+def test_scrubbing_shows_the_registries_of_the_history(name: str, opened: Opened) -> None:
+    """Forth, back and to and fro, each cell of each place is what a fold of the history's lines says."""
+    judged = verdict(name)
+    moments = list(folds(to_lines(judged.history)))
+    there = opened(page(judged))
+    there.locator("[data-part=all-values]").check()
+    last = len(moments) - 1
+    sampled = range(0, last + 1, max(1, len(moments) // 10))
+    for event in (*sampled, last, last // 2, 3, last - 1, 0):
+        scrub(there, event)
+        cells = shown(there)
+        assert cells
+        for (column, cell), text in cells.items():
+            held = moments[event].get(column, {}).get(cell)
+            assert text == ("absent" if held is None else text_of(held)), (event, column, cell)
+
+
+def test_every_covered_or_written_value_is_there(opened: Opened) -> None:
+    """The rows are those of `registry` in the JSON of a run, on every node."""
+    judged = verdict("too-much-registered")
+    there = opened(page(judged))
+    there.locator("[data-part=all-values]").check()
+    there.keyboard.press("End")
+    cells = shown(there)
+    for node, keys in judged.to_json()["registry"].items():
+        for key, values in keys.items():
+            for name in values:
+                assert cells.get((node, (key.upper(), name.upper())), "absent") != "absent", (node, key, name)
+
+
+def test_the_keys_move_in_time(opened: Opened) -> None:
+    there = opened(page(verdict("offline-edit")))
+    for key, event in (("ArrowRight", 1), ("ArrowRight", 2), ("ArrowLeft", 1), ("End", 18), ("Home", 0)):
+        there.keyboard.press(key)
+        assert event_shown(there) == event, key
+    there.keyboard.press("Shift+ArrowRight")  # to the first event that changes a registry
+    assert "Port = 8080" in there.locator("[data-part=happening]").inner_text()
+    there.keyboard.press("/")
+    there.keyboard.type("reverting")
+    assert there.locator("[data-part=events] .line").count() == 1
+    there.keyboard.press("Escape")
+    there.keyboard.press(" ")
+    expect(there.locator("[data-part=clock]")).to_contain_text(re.compile(r"event 1\d of"))
+    there.keyboard.press(" ")
+    stopped = event_shown(there)
+    there.keyboard.press("?")
+    assert there.get_by_role("dialog").is_visible()
+    there.keyboard.press("Escape")
+    assert event_shown(there) == stopped
+
+
+def test_a_write_is_followed_and_a_value_tells_its_life(opened: Opened) -> None:
+    there = opened(page(verdict("offline-edit")))
+    follow = there.get_by_role("button", name="Highlight", exact=True)
+    follow.click()
+    assert follow.get_attribute("aria-pressed") == "true"
+    there.get_by_role("button", name="reverted at 21.3 s").click()
+    assert "is restored, reverting write 1" in there.locator("[data-part=happening]").inner_text()
+    there.get_by_role("button", name="Port", exact=True).click()
+    life = there.locator(".life li")
+    assert [life.nth(at).locator(".change").inner_text() for at in range(life.count())] == ["80 → 8080", "8080 → 80"]
+    life.first.get_by_role("button").click()
+    assert there.locator("td.differs .data").inner_text() == "8080"
+
+
+def test_the_worst_stands_first_with_its_story(opened: Opened) -> None:
+    """Above the picture, and open; what is kept is a line until somebody asks."""
+    there = opened(page(verdict("ping-pong")))
+    cards = there.locator(".card")
+    assert [" ".join(text.split()) for text in there.locator(".card summary").all_inner_texts()] == [
+        "repair is lost (offline-edit)",
+        "mistake is kept",
+    ]
+    assert [card.get_attribute("open") is not None for card in cards.all()] == [True, False]
+    assert "Fix: run this instead in cmd.exe" in cards.first.inner_text()
+    story, picture = cards.first.bounding_box(), there.locator("[data-part=canvas]").bounding_box()
+    assert story is not None
+    assert picture is not None
+    assert story["y"] + story["height"] < picture["y"]
+
+
+def test_the_picture_says_what_was_typed_and_what_became_of_it(opened: Opened) -> None:
+    there = opened(page(verdict("offline-edit")), width=1900)
+    there.evaluate("""() => {
+        window.words = [];
+        const paint = CanvasRenderingContext2D.prototype.fillText;
+        CanvasRenderingContext2D.prototype.fillText = function (text, ...where) {
+            window.words.push(text);
+            return paint.call(this, text, ...where);
+        };
+    }""")
+    there.keyboard.press("0")  # all of it, painted again
+    there.wait_for_function("words.length > 0")
+    words = there.evaluate("words")
+    assert {'cluster resource "Spooler" /offline', "edit: Port = 8080"} < set(words)
+    assert {"Spooler: checkpoint version 2 is restored, reverting write 1", "reverted"} & set(words)
+
+
+def test_what_is_only_older_is_no_alarm(opened: Opened) -> None:
+    """A node that does not host the resource has old data, which nobody misses; an edit that no checkpoint has is."""
+    older = opened(page(verdict("split-brain-avoided")), at="#at=15").locator("td.differs")
+    assert [cell.get_attribute("class") for cell in older.all()] == ["there differs"]
+    edited = opened(page(verdict("offline-edit")), at="#at=16.2").locator("td.differs")
+    assert [cell.get_attribute("class") for cell in edited.all()] == ["there differs written fresh"]
+
+
+def test_paper_is_white_and_has_all_of_it(opened: Opened) -> None:
+    """Every event is a line, the registries are those at the end, and afterwards all is as it was."""
+    there = opened(page(verdict("ping-pong")), scheme="dark")
+    lines, moment = there.locator("[data-part=events] .line"), there.locator("[data-part=moment]")
+    few = lines.count()
+    there.evaluate("() => { window.dispatchEvent(new Event('beforeprint')); }")
+    assert lines.count() == int(there.locator("[data-part=count]").inner_text().split()[0])
+    assert moment.inner_text() == "at 361.1 s"
+    assert there.locator("html").get_attribute("data-theme") == "light"
+    there.evaluate("() => { window.dispatchEvent(new Event('afterprint')); }")
+    assert lines.count() <= few
+    assert moment.inner_text() == "at 0 s"
+    assert there.locator("html").get_attribute("data-theme") == "dark"
+
+
+def test_light_or_dark_is_chosen(opened: Opened) -> None:
+    there = opened(page(verdict("offline-edit")), scheme="dark")
+    button = there.get_by_role("button", name="Theme")
+    for name, theme in (("light", "light"), ("dark", "dark"), ("system", "dark")):
+        button.click()
+        assert button.inner_text() == f"Theme: {name}"
+        assert there.locator("html").get_attribute("data-theme") == theme
+
+
+def test_two_checkpoints_of_a_resource_are_told_apart(opened: Opened) -> None:
+    """One lies in the other: a column for each, under its key, and what is outside a key is not called absent there."""
+    scenario_text = r"""
+scenario: One key in the other
+cluster:
+  nodes: [NODE1]
+  groups: {G: {resources: {R: {checkpoints: ['SOFTWARE\Shop', 'SOFTWARE\Shop\Till']}}}}
+registry:
+  all: {HKLM\SOFTWARE\Shop: {Open: 1}, HKLM\SOFTWARE\Shop\Till: {Float: 50}}
+steps: [{at: 10s, do: 'reg add HKLM\SOFTWARE\Shop\Till /v Float /t REG_DWORD /d 70 /f'}]
+"""
+    there = opened(page(failsim.run(failsim.loads(scenario_text))), at="#at=30")
+    there.locator("[data-part=all-values]").check()
+    heads = there.locator("table.values thead bdi").all_inner_texts()
+    assert heads == [r"R's checkpoint of HKLM\SOFTWARE\Shop", r"R's checkpoint of HKLM\SOFTWARE\Shop\Till", "NODE1"]
+    rows = there.locator("table.values tr[data-row]")
+    assert [len(row.locator("td.outside").all()) for row in rows.all()] == [1, 0]
+    assert rows.last.locator(".data").all_inner_texts() == ["70", "70", "70"]
+
+
+@pytest.mark.parametrize("scheme", ["light", "dark"])
+@pytest.mark.parametrize("width", [390, 1440])
+def test_everybody_can_use_it(scheme: str, width: int, opened: Opened) -> None:
+    """axe-core finds nothing to object to, with a biography and a followed write open."""
+    there = opened(page(verdict("shared-key")), at="#at=67.3", width=width, scheme=scheme)
+    there.get_by_role("button", name="Currency", exact=True).click()
+    there.get_by_role("button", name="Highlight", exact=True).click()
+    found = Axe().run(there)
+    assert not found.response["violations"], found.generate_report()
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_a_page_of_the_library_is_small_and_the_same_each_time(name: str) -> None:
+    text = page(verdict(name))
+    assert len(text) < 1_000_000
+    assert text == page(verdict(name))
+    assert text.isascii()
+
+
+def test_each_network_has_a_row_and_the_clusters_are_told(opened: Opened) -> None:
+    """A cut is drawn in the network that has it, and where nodes disagree about the cluster, both opinions."""
+    drawn = lanes(verdict("one-network-of-two").reading)
+    rows = {row["label"]: [text for _, _, text in row["spans"]] for row in drawn["rows"] if row["kind"] == "cuts"}
+    assert rows == {
+        "Private Network": ["connected", "NODE1 | NODE2", "connected"],
+        "Public Network": ["connected"],
+    }
+    split = lanes(verdict("disk-ignores-reservations").reading)
+    (members,) = [row for row in split["rows"] if row["kind"] == "members"]
+    assert "NODE1 | NODE2" in [text for _, _, text in members["spans"]]
+    there = opened(page(verdict("minority-gives-way")))
+    assert "Cluster database" in there.locator("[data-part=gutter]").inner_text()

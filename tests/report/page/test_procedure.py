@@ -1,0 +1,120 @@
+"""The page of a procedure, as whoever approves the change sees it."""
+
+import pytest
+from axe_playwright_python.sync_playwright import Axe
+from lxml import html
+
+import failsim
+from failsim.cli import main
+from failsim.report.page.procedure import procedure_page
+from tests.library import ROOT
+from tests.procedure.procedures import PROCEDURES
+from tests.tickets.test_tickets import CLUSTER, EDIT
+
+LOST = next(each for each in PROCEDURES if each.file == "ticket.txt")
+
+
+def page():
+    verdict = failsim.run(failsim.runbook(LOST.file, failsim.loads(LOST.cluster), text=LOST.text))
+    return procedure_page(verdict, LOST.text, "1. better <b>", ["one run"])
+
+
+def test_each_line_has_its_verdict_and_texts_stay_text(opened):
+    shown = opened(page())
+    rows = shown.locator(".procedure tr")
+    assert rows.count() == len(LOST.text.splitlines())
+    assert rows.nth(5).locator(".failed").inner_text().endswith("lost")
+    assert shown.locator("ins").inner_text() == "1. better <b>"
+
+
+def test_everybody_can_read_it(opened):
+    for width, scheme in ((390, "light"), (1280, "dark")):
+        shown = opened(page(), width=width, scheme=scheme)
+        assert shown.evaluate("document.documentElement.scrollWidth") <= width
+        found = Axe().run(shown)
+        assert found.violations_count == 0, found.generate_report()
+
+
+def test_a_line_in_doubt_has_no_tick_and_nor_has_the_run(opened):
+    text = f"Subject: while you are patching LIC2\n{EDIT}"
+    verdict = failsim.run(failsim.runbook("ticket.txt", failsim.loads(CLUSTER), text=text))
+    shown = opened(procedure_page(verdict, text, None, ["one run"]))
+    assert shown.locator(".passed").count() == 0
+    assert shown.locator("h1").inner_text() == "INCONCLUSIVE: 1 line could not be analyzed."
+
+
+NAME = "MaxConcurrentPrintConnections"
+SET = f"reg add HKLM\\SOFTWARE\\Contoso\\Spooler /v {NAME} /t REG_DWORD /d 64 /f\n"
+STOP, START = "cluster res Spooler /offline\n", "cluster res Spooler /online\n"
+
+
+def approval(tmp_path, text, *options):
+    """The exit code and the page of `failsim runbook --page`."""
+    script, file = tmp_path / ("change.cmd" if ".exe" in text else "change.txt"), tmp_path / "approval.html"
+    script.write_text(text, encoding="utf-8")
+    cluster = str(ROOT / "scenarios" / "offline-edit.yaml")
+    with pytest.raises(SystemExit) as end:
+        main(["runbook", str(script), "--cluster", cluster, "--page", str(file), *options], prog_name="failsim")
+    return end.value.code, file.read_text(encoding="ascii")
+
+
+@pytest.mark.parametrize(
+    ("text", "options", "code", "headline"),
+    [
+        (SET, (), 0, "PASS: "),
+        (STOP + SET + START, (), 1, "FAIL: 1 registry change is lost"),
+        (SET + "vendor-tool.exe /apply\n", (), 3, "INCONCLUSIVE: 1 line"),
+        (SET + STOP + START, ("--check",), 0, "PASS: "),
+        (SET + STOP + START, ("--check", "--at-most", "1"), 3, "INCONCLUSIVE: "),
+        (SET + STOP + START, ("--check", "--disturbed"), 1, "FAIL: "),
+    ],
+)
+def test_the_headline_agrees_with_the_exit_code(tmp_path, text, options, code, headline):
+    """It is plain HTML, so it needs no JavaScript."""
+    ended, written = approval(tmp_path, text, *options)
+    (found,) = html.fromstring(written).iter("h1")
+    assert ended == code
+    assert found.text_content().startswith(headline)
+
+
+def test_the_headline_is_large_and_each_result_has_a_color(opened, tmp_path):
+    colors = set()
+    for text, counts in ((SET, "1 change kept"), (STOP + SET + START, "1 change lost"), ("x.exe\n", "1 line not")):
+        shown = opened(approval(tmp_path, text)[1])
+        size, color = shown.locator("h1").evaluate("h => [getComputedStyle(h).fontSize, getComputedStyle(h).color]")
+        assert float(size.removesuffix("px")) >= 30
+        assert shown.locator(".counts").inner_text().startswith(counts)
+        assert Axe().run(shown, context=".headline").violations_count == 0
+        colors.add(color)
+    assert len(colors) == 3
+
+
+def test_the_copy_button_copies_the_exact_script(opened):
+    corrected = 'if ($a -lt 1) {\r\n\techo "<b> caf\u00e9 & \\ {{title}}"\r\n}\r\n'
+    verdict = failsim.run(failsim.runbook(LOST.file, failsim.loads(LOST.cluster), text=LOST.text))
+    shown = opened(procedure_page(verdict, LOST.text, corrected, []))
+    shown.evaluate("() => { navigator.clipboard.writeText = async (text) => { window.clipboard = text; }; }")
+    shown.locator(".approval").get_by_role("button", name="Copy").click()
+    assert shown.evaluate("window.clipboard") == corrected
+
+
+LINES_OF = """(name) => {
+    const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    const lines = [];
+    while (walker.nextNode()) {
+        const at = walker.currentNode.data.indexOf(name);
+        if (at < 0) continue;
+        const range = new Range();
+        range.setStart(walker.currentNode, at);
+        range.setEnd(walker.currentNode, at + name.length);
+        lines.push(new Set([...range.getClientRects()].map((box) => box.top)).size);
+    }
+    return lines;
+}"""
+
+
+def test_a_value_name_stays_on_one_line(opened, tmp_path):
+    shown = opened(approval(tmp_path, STOP + SET + START)[1])
+    for width in (1280, 800, 390):
+        shown.set_viewport_size({"width": width, "height": 720})
+        assert max(shown.evaluate(LINES_OF, NAME)) == 1, width

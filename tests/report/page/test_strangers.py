@@ -1,0 +1,99 @@
+"""A scenario from somebody who means no good: every name and value is markup, script, or turns the text around."""
+
+from __future__ import annotations
+
+import re
+from unicodedata import category
+
+from hypothesis import given
+from hypothesis import strategies as st
+
+import failsim
+from failsim.judge.verdict import Verdict
+from failsim.report.page import comparison, page
+from failsim.report.page.escaping import legible
+from tests.report.page.conftest import Opened
+
+SCRIPT = "</script><script>alert(1)</script><!--<script>"
+IMAGE = "<img src=x onerror=alert(2)>"
+NODE = "<b onclick=alert(4)>N\u202e</b>"
+QUOTES = "\"'`${alert(3)}{{script}}{{data}}&lt;"
+TURNED = "\u202etxt.exe\u2066\u05d0\u05d1\u0627\u0644"
+CONTROLS = "a\u0001b\u007fc\u0085d\u2028e\u200bf"
+
+
+def hostile() -> Verdict:
+    """Each of them as title, node, group, resource, key, value, data, label and command."""
+    key = f"SOFTWARE\\{IMAGE.replace('/', '')}"
+    text = f"""
+scenario: {_quoted(SCRIPT + QUOTES + TURNED)}
+cluster:
+  nodes: [{_quoted(NODE)}, {_quoted(TURNED)}]
+  groups:
+    {_quoted(IMAGE + QUOTES)}:
+      resources:
+        {_quoted(SCRIPT)}:
+          checkpoints: [{_quoted(key)}]
+registry:
+  all:
+    {_quoted("HKLM" + chr(92) + key)}:
+      {_quoted(SCRIPT)}: {_quoted(IMAGE)}
+      {_quoted(TURNED)}: {_quoted(CONTROLS)}
+      {_quoted(QUOTES)}: [{_quoted(SCRIPT)}, {_quoted(TURNED)}]
+steps:
+  - at: 10s
+    do: {_quoted(f'reg add "HKLM{chr(92)}{key}" /v "{SCRIPT}" /d "{IMAGE}{TURNED}" /f')}
+    as: {_quoted(IMAGE)}
+"""
+    return failsim.run(failsim.loads(text))
+
+
+def _quoted(text: str) -> str:
+    """As YAML quotes it."""
+    escaped = "".join(char if " " <= char <= "~" and char not in '"\\' else f"\\U{ord(char):08x}" for char in text)
+    return f'"{escaped}"'
+
+
+def test_nothing_of_a_scenario_runs(opened: Opened) -> None:
+    """No dialog, no request, no error (the fixture looks), and no element but the page's own."""
+    judged = hostile()
+    there = opened(page(judged))
+    for _ in judged.history:
+        there.keyboard.press("ArrowRight")
+    for button in there.locator(".value-name").all():
+        button.click()
+    there.locator("[data-part=canvas]").hover(position={"x": 300, "y": 60})
+    assert there.locator("script").count() == 2
+    assert there.locator("img").count() == 0
+    assert there.title().startswith(legible(SCRIPT))
+    assert there.locator("h1").inner_text() == legible(SCRIPT + QUOTES + TURNED)
+
+
+def test_it_looks_right(opened: Opened) -> None:
+    """Names and data stand there as text, what cannot be seen is spelled out, and no text turns its neighbours."""
+    there = opened(page(hostile()), at="#at=11")
+    names = there.locator(".value-name bdi").all_inner_texts()
+    assert legible(SCRIPT) in names
+    there.locator("[data-part=all-values]").check()
+    texts = there.locator("table.values").inner_text()
+    assert "a[U+0001]b[U+007F]c[U+0085]d[U+2028]e[U+200B]f" in texts
+    assert "[U+202E]txt.exe[U+2066]" in texts
+    assert not re.search("[\u202a-\u202e\u2066-\u2069\u200b]", there.locator("body").inner_text())
+
+
+def test_the_data_end_no_element() -> None:
+    """Whatever a scenario says, `<` stands nowhere in the data, and the comparison's page is no worse."""
+    judged = hostile()
+    for text in (page(judged), comparison({SCRIPT: judged, IMAGE: judged})):
+        data = text.split('<script type="application/json" id="data">')[1].split("</script>")[0]
+        assert data.endswith("]}")
+        assert "<" not in data
+        assert text.count("<script") == 2
+
+
+@given(st.text(st.characters(categories=["Cc", "Cf", "Cs", "L", "N", "P", "S", "Zs", "Zl", "Zp"])))
+def test_every_character_can_be_seen(text: str) -> None:
+    """What is legible holds no control, no format character, no lone surrogate; printable text stays as it is."""
+    shown = legible(text)
+    assert all(category(char) not in ("Cc", "Cf", "Cs", "Zl", "Zp") for char in shown)
+    assert legible(shown) == shown

@@ -1,0 +1,164 @@
+"""What a notebook shows of a result: HTML that says what the result does, whoever chose the names in it."""
+
+from __future__ import annotations
+
+import pytest
+from lxml import html
+
+import failsim
+from failsim.history.ledger import Ledger
+from failsim.registry import KeyPath, Value, physical
+from failsim.report.moment import ABSENT
+from tests.library import NAMES, ROOT, scenario
+from tests.report import hostile
+
+RACE = scenario("race-with-failover")
+
+
+def parsed(result: object) -> html.HtmlElement:
+    return html.fromstring(f"<div>{result._repr_html_()}</div>")  # type: ignore[attr-defined]
+
+
+def rows(result: object) -> list[list[str]]:
+    return [[cell.text_content() for cell in row] for row in parsed(result).iter("tr")]
+
+
+def results(found: failsim.Scenario) -> list[object]:
+    """One of each kind."""
+    run = failsim.run(found)
+    return [run, run.at("17s"), failsim.check(found), failsim.sweep(found, seeds=2)]
+
+
+def test_a_run_shows_fates_reasons_and_what_to_type() -> None:
+    run = failsim.run(scenario("offline-edit"))
+    shown = parsed(run)
+    edit = run.writes["edit"]
+    assert "edit: LOST (offline-edit)" in shown.text_content()
+    assert [item.text_content() for item in shown.iter("li")] == list(edit.why)
+    assert "stale-read at 21.3 s: " in shown.text_content()
+    assert [block.text_content().splitlines() for block in shown.iter("pre")] == [list(edit.advice)]
+
+
+def test_a_moment_shows_what_stands_where_and_whose_it_is() -> None:
+    run = failsim.run(scenario("offline-edit"))
+    assert rows(run.at("17s")) == [
+        ["", "NODE1: Spooler Offline", "NODE2", "checkpoint of Spooler: version 2"],
+        ["Port", "≠ 8080 (edit)", "80", "80"],
+    ]
+    assert rows(run.at("21.3s"))[1] == ["Port", "80", "80", "80"]
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_every_moment_is_what_the_ledger_says(name: str) -> None:
+    """At each time at which something happens, the tables are those of a ledger that was fed so far."""
+    run = failsim.run(scenario(name))
+    ledger, history = Ledger(run.begin), list(run.history[1:-1])
+    for event, following in zip(history, [*history[1:], run.history[-1]], strict=True):
+        ledger.take(event)
+        if following.at > event.at:
+            for table in run.at(f"{event.at}us").tables:
+                for value, entries in table.rows:
+                    *below, last = value.split("\\")
+                    key = physical(KeyPath.parse_hklm("\\".join((table.key, *below))))
+                    for node, entry in zip(run.begin.nodes, entries, strict=False):
+                        here = ledger.place_of(node, key).value_at(key, "" if last == "(default)" else last)
+                        assert entry.shown == (here.show() if isinstance(here, Value) else ABSENT), (event, value)
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_the_last_moment_is_the_end_of_the_run(name: str) -> None:
+    run = failsim.run(scenario(name))
+    now, document = run.at("100d"), run.to_json()
+    assert (now.registry, now.checkpoints, now.resources) == (
+        document["registry"],
+        document["checkpoints"],
+        document["resources"],
+    )
+    assert now.at == run.ended_at
+
+
+def test_what_is_not_there_is_absent() -> None:
+    """A value that was deleted where nobody watched is still in the checkpoint."""
+    run = failsim.run(scenario("resurrected-value"))
+    assert rows(run.at("25s"))[1] == ["Debug", f"≠ {ABSENT} (cleanup)", "1", "1"]
+
+
+def test_what_a_checkpoint_does_not_cover_is_left_empty_there() -> None:
+    text = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8")
+    below = text.replace(
+        "checkpoints: ['SOFTWARE\\Contoso\\Spooler']", "checkpoints: ['SOFTWARE\\Contoso\\Spooler\\Queues']"
+    )
+    more = below.replace(
+        "      Port: 80\n", "      Port: 80\n    HKLM\\SOFTWARE\\Contoso\\Spooler\\Queues: {Size: 5}\n"
+    )
+    assert rows(failsim.run(failsim.loads(more)).at("17s"))[1:] == [
+        ["Port", "8080 (edit)", "80", ""],
+        ["Queues\\Size", "5", "5", "5"],
+    ]
+
+
+def test_a_time_is_written_as_in_a_scenario() -> None:
+    with pytest.raises(ValueError, match="add a unit, such as 15s or 15min"):
+        failsim.run(RACE).at("15")
+
+
+def test_a_check_shows_each_fate_with_its_shortest_schedule() -> None:
+    checked = failsim.check(RACE)
+    fates = checked.writes["edit"].fates
+    assert rows(checked)[1:] == [
+        [fate.upper(), f"{shown.schedules}", "".join(shown.departures) or "the default timing"]
+        for fate, shown in fates.items()
+    ]
+    assert "edit depends on the timing" in parsed(checked).text_content()
+
+
+def test_a_sweep_shows_shares_and_intervals() -> None:
+    swept = failsim.sweep(RACE, seeds=100)
+    for (fate, share), row in zip(swept.writes["edit"].fates.items(), rows(swept)[1:], strict=True):
+        assert [row[0], row[3], row[4]] == [fate.upper(), f"{share.count}", f"{share.first_seed}"]
+        assert row[1] == f"{100 * share.share:.1f}%"
+        assert row[2] == " to ".join(f"{100 * bound:.1f}%" for bound in share.ci95)
+
+
+def test_a_loss_map_shows_its_regions() -> None:
+    drawing = failsim.loss_map(RACE, "edit", "step/2")
+    parts = sorted(drawing.parts, key=lambda part: (part.piece.first, part.piece.second))
+    assert [row[0] for row in rows(drawing)[1:]] == [f"edit {dict(part.fates)['edit'].upper()}" for part in parts]
+    assert rows(drawing)[1][1] == "step 2 (crash NODE1) comes at least 0.3 s after step 1 (edit)"
+
+
+def test_hostile_names_are_shown_and_not_obeyed() -> None:
+    """No element, attribute or style comes from a name."""
+    scenario = failsim.loads(hostile.TEXT.replace("at: +5s", "at: {between: [11s, 20s]}", 1))
+    for result in (*results(scenario), failsim.loss_map(scenario, "step/2")):
+        shown = parsed(result)
+        tags = {element.tag for element in shown.iter()}
+        assert tags <= {"div", "p", "b", "br", "ul", "li", "pre", "code", "span", "table", "tr", "th", "td"}
+        assert {name for element in shown.iter() for name in element.attrib} <= {"style"}
+        assert not any((ord(char) < 32 and char != "\n") or char == "\u202e" for char in shown.text_content())
+    assert "# <script>alert(1)</script> *a*" in parsed(failsim.run(failsim.loads(hostile.TEXT))).text_content()
+
+
+def test_in_a_terminal_a_result_is_a_line() -> None:
+    checked, run = failsim.check(RACE), failsim.run(RACE)
+    shrunk = failsim.shrink(checked.counterexample or "")
+    more = [
+        shrunk,
+        run.writes,
+        run.writes["edit"],
+        *failsim.blame(shrunk.scenario).values(),
+        failsim.loss_map(RACE, "edit"),
+        RACE,
+    ]
+    for result in (*results(RACE), *more):
+        assert len(repr(result)) < 250
+        assert "\n" not in repr(result)
+    assert repr(checked).endswith(f"; {checked.schedules} schedules; edit kept or rejected or lost>")
+    assert [repr(run.writes), repr(run.writes["edit"])] == ["<writes: edit>", "<edit: kept>"]
+    assert repr(failsim.replay(checked.writes["edit"].fates["lost"].replay).writes["edit"]) == "<edit: lost (unsaved)>"
+
+
+def test_a_check_and_a_map_are_made_under_either_profile() -> None:
+    for profile in ("nt4", "wsfc"):
+        assert failsim.check(RACE, profile=profile).scenario.cluster.profile == profile
+        assert failsim.loss_map(RACE, "edit", profile=profile).scenario.cluster.profile == profile

@@ -1,0 +1,72 @@
+"""What is committed below `reports/` is what the library comes to now: `python -m tests.maintenance.gallery` rebuilds it."""
+
+from __future__ import annotations
+
+from functools import cache
+from importlib.util import find_spec
+
+import pytest
+
+from failsim.judge.verdict import Verdict
+from failsim.report.failure_text import golden
+from tests.library import NAMES
+from tests.maintenance import gallery
+
+REBUILD = "rebuild it with 'python -m tests.maintenance.gallery'"
+
+
+@cache
+def library() -> dict[str, Verdict]:
+    return gallery.run_all()
+
+
+def test_there_is_a_golden_verdict_for_each_scenario_and_none_besides() -> None:
+    """That each is current, the scenarios say themselves: pytest runs them (`failsim.pytest_plugin`)."""
+    assert sorted(path.stem for path in gallery.VERDICTS.iterdir()) == sorted(NAMES), REBUILD
+
+
+def test_the_verdict_of_each_runbook_is_current() -> None:
+    committed = {path.name: path.read_bytes() for path in gallery.RUNBOOK_VERDICTS.iterdir()}
+    assert committed == gallery.runbook_verdicts(), REBUILD
+
+
+def test_the_index_is_current() -> None:
+    committed = (gallery.GALLERY / "README.md").read_text(encoding="utf-8")
+    assert committed == gallery.index(library()), REBUILD
+    assert sorted(path.stem for path in gallery.GALLERY.glob("*.svg")) == sorted(NAMES), REBUILD
+
+
+def test_every_picture_is_labeled() -> None:
+    page = gallery.index(library())
+    assert "## How to read the pictures" in page
+    entries = page.split("\n### ")[1:]
+    assert len(entries) == len(NAMES)
+    for entry in entries:
+        title, happens, result, picture = entry.split("\n\n")[:4]
+        assert happens.startswith("**What happens:** ")
+        assert len(happens.split()) > 8, title
+        assert picture.startswith(f"![Timeline: {title}. Result: {result.removeprefix('**Result:** ')}.](")
+    svg = (gallery.GALLERY / "offline-edit.svg").read_text(encoding="utf-8")
+    for label in ("NODE1", "edit: lost, offline-edit", "restored", "write reverted", "Spooler checkpoint v2"):
+        assert f">{label}</text>" in svg
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_a_thumbnail_is_current(name: str) -> None:
+    """Drawn from this data; and by this release of matplotlib, if it was by this one, just so."""
+    committed = (gallery.GALLERY / f"{name}.svg").read_bytes()
+    data, release = gallery.marks_of(committed)
+    assert data == gallery.drawn_from(library()[name]), REBUILD
+    if find_spec("matplotlib") is not None:
+        import matplotlib as mpl
+
+        if release == mpl.__version__:
+            assert committed == gallery.thumbnail(library()[name]), REBUILD
+
+
+def test_a_golden_verdict_is_small_and_plain() -> None:
+    for name, verdict in library().items():
+        text = golden(verdict)
+        assert len(text) < 8000, name
+        assert all(line == line.rstrip() for line in text.splitlines()), name
+        assert "/tmp" not in text

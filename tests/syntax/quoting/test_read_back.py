@@ -1,0 +1,97 @@
+"""failsim's own readers take each suggested command for the write that it was made from."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+import failsim
+from failsim.history import events
+from failsim.judge.cluster_commands import Tool
+from failsim.registry import Value
+from failsim.registry.values import Type
+from tests import sizes
+from tests.syntax.quoting import cases
+
+CLUSTER = r"""
+scenario: Quoting
+cluster:
+  profile: wsfc
+  nodes: [N1, N2]
+  groups: {G: {resources: {R: {checkpoints: ['SOFTWARE\Contoso']}}}}
+registry: {all: {'HKLM\SOFTWARE\Contoso': {Site: Bonn}}}
+"""
+LOOP = "setlocal enabledelayedexpansion\nfor %%i in (1) do (\n{}\n)"
+READERS = {
+    "PowerShell script": ("a.ps1", "{}", Tool("wsfc")),
+    "batch file": ("a.cmd", "{}", Tool("wsfc", batch=True)),
+    "loop with delayed expansion": ("a.cmd", LOOP, Tool.of(LOOP, "wsfc", batch=True)),
+    "PowerShell prompt": (None, "{}", Tool("wsfc")),
+    "cmd prompt": (None, "{}", Tool("nt4")),
+}
+
+
+def read_back(reader: str, event: events.Write) -> None:
+    file, frame, tool = READERS[reader]
+    line = tool.edit(event, "N1")
+    assert line is not None
+    if file is None:
+        scenario = failsim.loads(f"{CLUSTER}steps:\n  - do: {json.dumps(line, ensure_ascii=False)}\n")
+    else:
+        scenario = failsim.runbook(file, failsim.loads(CLUSTER), text=frame.format(line))
+    run = failsim.run(scenario)
+    made = [(each.key, each.value, each.data) for each in run.history if isinstance(each, events.Write)]
+    assert made[-1:] == [(event.key, event.value, event.data)], line
+    assert not run.unresolved, line
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_random_writes_are_read_back(reader: str) -> None:
+    for seed in range(sizes.QUOTED_READ_BACK):
+        read_back(reader, cases.random_write(seed, cases.ANY))
+
+
+def test_big_endian_numbers_keep_their_bytes() -> None:
+    read_back("cmd prompt", cases.write(cases.HOME, "a", Value.dword_big_endian(1)))
+
+
+@pytest.mark.parametrize(
+    ("tool", "data", "ending"),
+    [
+        (Tool("wsfc"), "two words", '/d "two words" /f'),
+        (Tool("wsfc"), "MSSQL$CRM", "/d 'MSSQL$CRM' /f"),
+        (Tool("wsfc"), r"%SystemRoot%\x", r"/d '%SystemRoot%\x' /f"),
+        (Tool("wsfc"), "C:\\Logs\\", r"/d 'C:\Logs\' /f"),
+        (Tool("wsfc"), "C:\\My Logs\\", r'-Type String -Value "C:\My Logs\" }'),  # 5.1 would give reg.exe a quote
+        (Tool("nt4"), "C:\\My Logs\\", r'/d "C:\My Logs\\" /f'),
+        (Tool("nt4"), r"%A%\Logs\%B%", r'/d "%"A"%\\"Logs"\%"B"%" /f'),
+        (Tool("nt4"), r'"C:\a b.exe" -k', r'/d "\"C:\a b.exe\" -k" /f'),
+        (Tool("nt4", batch=True), r"%A%\x!", r'/d "%%A%%\x!" /f'),
+    ],
+)
+def test_common_data(tool: Tool, data: str, ending: str) -> None:
+    assert str(tool.edit(cases.write(cases.HOME, "a", Value.sz(data)), "N1")).endswith(ending)
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        Value.sz("(masked 1a2b)"),
+        Value.sz("(not collected)"),
+        Value.expand_sz("app.exe -P (masked)"),
+        Value.multi_sz(["a", "(masked)"]),
+        Value(Type.RESOURCE_LIST, b"\1"),
+        Value(Type.SZ, b"a\0"),
+    ],
+)
+def test_no_command_for_masked_data_or_bytes_that_it_would_change(value: Value) -> None:
+    assert [tool.edit(cases.write(cases.HOME, "a", value), "N1") for _, _, tool in READERS.values()] == [None] * 5
+
+
+def test_a_repeated_command_is_written_for_the_shell_of_its_block() -> None:
+    restore = r"reg restore HKLM\SOFTWARE\MSSQL$CRM 100%.hiv"
+    assert Tool("nt4").repeat(restore) == restore
+    assert Tool("wsfc").repeat(restore) == r"& reg restore 'HKLM\SOFTWARE\MSSQL$CRM' 100%.hiv"
+    assert Tool("nt4", batch=True).repeat(restore) == r'reg restore HKLM\SOFTWARE\MSSQL$CRM "100%%.hiv"'
+    assert Tool("nt4").repeat(r"Clear-Item HKLM:\A") == r'powershell -Command "Clear-Item HKLM:\A"'

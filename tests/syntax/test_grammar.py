@@ -1,0 +1,81 @@
+"""Our grammar sees in a PowerShell text what others see in it.
+
+`grammar.jsonl`: texts, and what the parser of PowerShell 7.6.6 sees in each; null: it refuses it. Windows PowerShell
+5.1 refuses `&&`, `||`, `??`, `? :` and a line that begins with a bar, besides.
+"""
+
+import json
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from failsim.shells.environment import SyntaxProblem
+from failsim.syntax.powershell.parser import read
+from tests.procedure.procedures import PROCEDURES
+from tests.syntax.grammar import seen
+
+HERE = Path(__file__).parent
+
+
+def rows(name: str) -> list[Any]:
+    return [json.loads(line) for line in (HERE / name).read_text("utf-8").splitlines()]
+
+
+@pytest.mark.parametrize("row", rows("grammar.jsonl"), ids=lambda row: row["text"][:40])
+def test_powershell_sees_the_same(row: Any) -> None:
+    try:
+        found = seen(row["text"])
+    except SyntaxProblem:
+        found = None
+    assert found == row["sees"]
+
+
+CONTROL = ("if", "while", "do", "for", "foreach", "switch", "function", "try")
+
+
+def ours(text: str) -> list[tuple[int, str]]:
+    """The line and the name of each command, and of each statement that controls others."""
+    found = []
+
+    def walk(part: Any) -> None:
+        if isinstance(part, tuple) and len(part) > 3 and part[0] == "command" and text[part[1]] not in "&.":
+            name = str(part[3][2]).lower()
+            if text[part[1] :].lower().startswith(name):  # or it stands for a redirection
+                found.append((part[1], name))
+        elif isinstance(part, tuple) and part and part[0] in CONTROL:
+            found.append((part[1], f"{part[0]} ..."))
+        for each in part.values() if isinstance(part, dict) else part if isinstance(part, tuple | list) else ():
+            walk(each)
+
+    walk(read(text))
+    return [(text.count("\n", 0, at) + 1, name) for at, name in sorted(found)]
+
+
+def theirs(node: Any) -> Iterator[tuple[int, str]]:
+    """The same from tree-sitter's tree; it takes `1..5` and `7/2` for commands."""
+    name = node.child_by_field_name("command_name") if node.type == "command" else None
+    if name is not None and name.type == "command_name" and not name.text[:1].isdigit():
+        yield name.start_point[0] + 1, name.text.decode().lower()
+    if node.type.endswith("_statement") and node.type.removesuffix("_statement") in CONTROL:
+        yield node.start_point[0] + 1, f"{node.type.removesuffix('_statement')} ..."
+    for child in node.children:
+        yield from theirs(child)
+
+
+def test_an_independent_grammar_sees_the_same_commands() -> None:
+    """On every recorded text that it reads: it knows no statement behind `param(...)` or a clause of `switch`."""
+    tree_sitter = pytest.importorskip("tree_sitter", reason="needs the extra test")
+    grammar = pytest.importorskip("tree_sitter_pwsh", reason="needs the extra test")
+    parser = tree_sitter.Parser(tree_sitter.Language(grammar.language()))
+    texts = [row["text"] for row in rows("powershell.jsonl")]
+    texts += [each.text for each in PROCEDURES if each.file.endswith(".ps1")]
+    texts += [file.read_text("utf-8-sig") for file in sorted((HERE / "field").glob("*.ps1"))]
+    compared = 0
+    for text in texts:
+        root = parser.parse(text.encode()).root_node
+        if not root.has_error:
+            assert ours(text) == list(theirs(root)), text
+            compared += 1
+    assert compared > 0.9 * len(texts)

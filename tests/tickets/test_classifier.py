@@ -1,0 +1,38 @@
+"""Error rates on sentences that the classifier was not trained on. The docs quote these figures.
+
+When a limit is exceeded, do not train on the sentences or write rules for them: that would make the test meaningless.
+"""
+
+import pytest
+
+from tests.maintenance.classifier.dataset import HELD_OUT, TRAINING, rows
+from tests.maintenance.classifier.train import errors, errors_in_tickets, steps_of
+
+
+def test_no_held_out_file_is_trained_on():
+    assert all(HELD_OUT.values())
+    assert not {name for names in HELD_OUT.values() for name in names} & set(TRAINING)
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize(
+    ("measure", "kind", "ignored", "listed"),
+    [
+        (errors, "exam", 25, 38),
+        (errors, "sure", 65, 40),
+        (errors_in_tickets, "exam", 27, 53),
+        (errors_in_tickets, "sure", 30, 32),
+    ],
+)
+def test_the_held_out_error_rate_does_not_grow(measure, kind, ignored, listed):
+    found = measure(HELD_OUT[kind])
+    assert min(found.actions, found.comments) > 200
+    assert found.ignored <= ignored
+    assert found.listed <= listed
+
+
+@pytest.mark.ci
+def test_a_comment_sign_settles_any_sentence():
+    assert not [
+        row.text for row in rows("sure-hospital") if row.counts and steps_of(row._replace(text=f"// {row.text}"))
+    ]
