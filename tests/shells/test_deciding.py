@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from failsim.shells.environment import SyntaxProblem
 from failsim.shells.powershell.runtime.values import Unclear, text_of
 from failsim.shells.protocol import PassOver
+from failsim.syntax.errors import SyntaxProblem
 from tests.shells.alone import Alone
 
 FILES = {

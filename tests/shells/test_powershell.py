@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 import failsim
-from failsim.shells.environment import SyntaxProblem
 from failsim.shells.powershell.vm import interpreter
 from failsim.shells.protocol import End
+from failsim.syntax.errors import SyntaxProblem
 from tests import sizes
 from tests.shells.alone import KEY, START, Alone, tree_of
 

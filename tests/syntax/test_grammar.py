@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from failsim.shells.environment import SyntaxProblem
+from failsim.syntax.errors import SyntaxProblem
 from failsim.syntax.powershell.parser import read
 from tests.procedure.procedures import PROCEDURES
 from tests.syntax.grammar import seen

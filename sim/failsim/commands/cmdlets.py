@@ -272,7 +272,7 @@ def cmdlet(word: Word) -> str:
 
 def _pipeline(line: str) -> list[_Call]:
     """The commands of a line, each with its arguments. Raises CommandError."""
-    from failsim.shells.environment import SyntaxProblem  # noqa: PLC0415 - as above
+    from failsim.syntax.errors import SyntaxProblem  # noqa: PLC0415 - as above
     from failsim.syntax.powershell.parser import read  # noqa: PLC0415 - only where there is a cmdlet
 
     try:

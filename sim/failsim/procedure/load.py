@@ -17,10 +17,11 @@ from failsim.procedure.scenario_builder import build, written_span
 from failsim.scenario.loading.source import Beside
 from failsim.scenario.model import Scenario, Script, Step
 from failsim.shells.detect import Form, as_script, detect, is_script, is_transcript
-from failsim.shells.environment import Surroundings, SyntaxProblem, names_of
+from failsim.shells.environment import Surroundings, names_of
 from failsim.shells.input_validation import as_keys, check_fit, with_inputs
 from failsim.shells.inputs import Inputs
 from failsim.shells.launch import start
+from failsim.syntax.errors import SyntaxProblem
 from failsim.syntax.yaml_document import ScenarioError
 
 __all__ = ["AFTERWARDS", "Scripted", "is_script", "is_transcript", "procedure", "taken_for_talk"]

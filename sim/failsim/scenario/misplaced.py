@@ -6,7 +6,8 @@ import os
 import re
 from pathlib import Path
 
-SCENARIO_SUFFIXES = (".yaml", ".yml")
+from failsim.syntax.yaml_document import SCENARIO_SUFFIXES
+
 _SCRIPT_SUFFIXES = (".ps1", ".psm1", ".cmd", ".bat")
 _REGISTRY_SUFFIXES = (".reg", ".hiv", ".cpt")
 _SCENARIO_KEY = re.compile(rb"""(?m)^\W*scenario["']?:|\bcluster["']?:\s*(?:[{#]|$)""")

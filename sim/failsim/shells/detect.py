@@ -18,8 +18,9 @@ from failsim.commands.transcript import (
     lines,
 )
 from failsim.registry import EMPTY
-from failsim.shells.environment import Surroundings, SyntaxProblem
+from failsim.shells.environment import Surroundings
 from failsim.shells.launch import ENDINGS
+from failsim.syntax.errors import SyntaxProblem
 
 # The readers of prose and of PowerShell are slow to import, and a batch file needs neither.
 # ruff: noqa: PLC0415

@@ -29,15 +29,6 @@ OTHER_PROVIDER = re.compile(r"(?!filesystem::)(?:[\w.]+\\)?\w{2,}:", re.IGNORECA
 """A path on a PowerShell drive that has no drive letter, such as `Cert:`, or one that names its provider."""
 
 
-class SyntaxProblem(ValueError):  # noqa: N818 - what is wrong with a text, not with the program
-    """The text is no script: what is wrong, and at which character."""
-
-    def __init__(self, problem: str, offset: int) -> None:
-        self.problem = problem
-        self.offset = offset
-        super().__init__(problem)
-
-
 class Surroundings(Struct, frozen=True):
     """`files`: the bytes of those beside the script that it names, by their names in small letters, without a path.
 

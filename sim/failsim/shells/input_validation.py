@@ -11,9 +11,10 @@ from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.side_effects import command_name
 from failsim.history.account import DECLARED, Entry, Location, Status
 from failsim.scenario.unsupported import CHANGING
-from failsim.shells.environment import Surroundings, SyntaxProblem
+from failsim.shells.environment import Surroundings
 from failsim.shells.inputs import Inputs
 from failsim.shells.launch import start
+from failsim.syntax.errors import SyntaxProblem
 from failsim.syntax.yaml_document import quoted
 
 KEYS = ("arguments", "call", "env", "harmless")

@@ -23,12 +23,13 @@ from failsim.registry import EMPTY
 from failsim.shells.batch import variables
 from failsim.shells.batch.programs import STARTERS
 from failsim.shells.detect import shell_for
-from failsim.shells.environment import Surroundings, SyntaxProblem
+from failsim.shells.environment import Surroundings
 from failsim.shells.file_commands import TOOLS
 from failsim.shells.filesystem import RunFile
 from failsim.shells.launch import start
 from failsim.shells.protocol import Answer, Ask, End, Enter, Look, Note, PassOver, Pause, Say
 from failsim.shells.reasons import FILE_NOT_FOUND, MISSING_FILE, NEEDS_EDIT, code_of, remedy_of
+from failsim.syntax.errors import SyntaxProblem
 
 
 class Piece(Struct, frozen=True):

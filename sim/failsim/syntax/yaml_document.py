@@ -18,13 +18,14 @@ from typing import Any, NamedTuple
 import yaml
 
 from failsim.overwrite_guard import protect
-from failsim.scenario.misplaced import SCENARIO_SUFFIXES
 from failsim.syntax.yaml_errors import mistake
 
 SIZE_LIMIT = 4 << 20
 """Bytes: a scenario is text that people write."""
 
 DEPTH_LIMIT = 40
+
+SCENARIO_SUFFIXES = (".yaml", ".yml")
 
 _INTEGER = re.compile(r"[-+]?[0-9]+\Z")
 _HEX = re.compile(r"0[xX][0-9a-fA-F]+\Z")

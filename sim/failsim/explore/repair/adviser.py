@@ -43,7 +43,7 @@ from failsim.judge.registry_commands import typed
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import MANY
 from failsim.scenario.model import App, Do, Scenario, Script, Step
-from failsim.shells.environment import SyntaxProblem
+from failsim.syntax.errors import SyntaxProblem
 
 SCHEDULES = 100
 """Through so many schedules of an open scenario an advice is followed."""

@@ -15,7 +15,7 @@ from failsim.commands.hints import PROMPT
 from failsim.explore.repair.barriers import name_of, nodes_in
 from failsim.procedure.retarget import REMOTE, reg_sent
 from failsim.procedure.rewrite import Procedure
-from failsim.shells.environment import SyntaxProblem
+from failsim.syntax.errors import SyntaxProblem
 from failsim.syntax.powershell.parser import read
 from failsim.syntax.quoting import quote_powershell
 

@@ -32,9 +32,10 @@ from failsim.registry.reg_text import RegFile
 from failsim.scenario.loading.faults import ABOUT_NETWORKS, fault
 from failsim.scenario.loading.source import Source, entries, one_or_more
 from failsim.scenario.model import After, App, At, Do, Fault, May, Place, Script, Step
-from failsim.shells.environment import Surroundings, SyntaxProblem, names_of
+from failsim.shells.environment import Surroundings, names_of
 from failsim.shells.input_validation import KEYS, InputError, check_fit, supplied, with_inputs
 from failsim.shells.launch import SHELLS, start
+from failsim.syntax.errors import SyntaxProblem
 from failsim.syntax.yaml_document import Item, ScenarioError, quoted
 
 _CONFIRM = re.compile(r"-Confirm(?::\s*\$false)?(?!\S)", re.IGNORECASE)

@@ -7,9 +7,9 @@ from typing import Any
 from failsim.commands.arguments import CommandError, Word
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.parse import PROGRAMS, tool_of
-from failsim.shells.environment import SyntaxProblem
 from failsim.shells.powershell.library.table import CMDLETS
 from failsim.shells.powershell.runtime.automatic import AUTOMATIC, environment
+from failsim.syntax.errors import SyntaxProblem
 from failsim.syntax.powershell.lexer import Node
 from failsim.syntax.powershell.parser import read
 

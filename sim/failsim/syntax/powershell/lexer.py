@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from failsim.shells.environment import SyntaxProblem
+from failsim.syntax.errors import SyntaxProblem
 
 Node = tuple[Any, ...]
 """A kind, the offset at which it begins, and its parts."""

@@ -11,7 +11,6 @@ from collections.abc import Callable
 from pathlib import PureWindowsPath
 from typing import Any
 
-from failsim.shells.environment import SyntaxProblem
 from failsim.shells.powershell.library import files, jobs, remoting
 from failsim.shells.powershell.library.native import pass_over
 from failsim.shells.powershell.runtime.binding import cmdlet
@@ -22,6 +21,7 @@ from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import NOTHING, Block, Trouble, Unknown, each, text_of
 from failsim.shells.reasons import SUPPLY_FILE, Reason
 from failsim.shells.windows_defaults import BITS_32
+from failsim.syntax.errors import SyntaxProblem
 from failsim.syntax.powershell.parser import read
 
 CMDLETS = (

@@ -14,9 +14,9 @@ from itertools import takewhile
 from typing import Any
 
 from failsim.history.account import Location
-from failsim.shells.environment import SyntaxProblem
 from failsim.shells.powershell.runtime.command_sites import BODY, COMMAND, METHOD, STATEMENT, Inventory, plain_name
 from failsim.shells.powershell.runtime.values import Int64, Kind, UInt64, sized
+from failsim.syntax.errors import SyntaxProblem
 from failsim.syntax.powershell.expressions import links
 from failsim.syntax.powershell.lexer import Node
 

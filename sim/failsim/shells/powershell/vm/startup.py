@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from failsim.history.account import Location
-from failsim.shells.environment import SyntaxProblem
 from failsim.shells.powershell.library.validation import validate
 from failsim.shells.powershell.runtime.binding import Argument
 from failsim.shells.powershell.runtime.command_sites import COMMAND
@@ -19,6 +18,7 @@ from failsim.shells.powershell.runtime.values import Array, Trouble, sized
 from failsim.shells.powershell.vm import functions
 from failsim.shells.protocol import PassOver
 from failsim.shells.reasons import Reason
+from failsim.syntax.errors import SyntaxProblem
 from failsim.syntax.powershell.parser import read
 
 CALL = "--call"
