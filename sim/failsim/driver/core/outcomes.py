@@ -74,3 +74,16 @@ def failed(shell: Shell, edits: tuple[Edit, ...], error: Win32, text: str | None
 def done_if(shell: Shell, edits: tuple[Edit, ...], found: bool) -> Outcome:
     """It has, if what it names is there."""
     return done(shell, edits) if found else failed(shell, edits, Win32.FILE_NOT_FOUND)
+
+
+def value_deletions(key: KeyPath, tree: KeyTree, gone: KeyPath | None = None) -> Iterator[Edit]:
+    """Return an edit that deletes each value directly in `key`."""
+    return (Edit(Change.DELETE, key, name, gone=gone) for name, _ in tree.values.items())
+
+
+def vanishing(key: KeyPath, tree: KeyTree) -> Iterator[Edit]:
+    """Every value and key that goes with a key, deepest first."""
+    for names, below in reversed(list(tree.walk())):
+        path = KeyPath((*key.names, *names))
+        yield from value_deletions(path, below, key)
+        yield Edit(Change.DELETE, path, gone=key)

@@ -34,7 +34,7 @@ from failsim.commands.requests import (
     Shell,
     Target,
 )
-from failsim.driver.core.outcomes import SUCCESS, Edit, Outcome, done, done_if, failed
+from failsim.driver.core.outcomes import SUCCESS, Edit, Outcome, done, done_if, failed, value_deletions, vanishing
 from failsim.driver.execution.queries import compare, query
 from failsim.history.events import Change
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Value, Win32, diff, physical, upcase
@@ -67,7 +67,7 @@ def outcome(
             return done_if(shell, (edit,), tree is not None and tree.value(name) is not None)
         case DeleteValues(target):
             tree = root.at(target.key)
-            return done_if(shell, tuple(_all_values(target.key, tree or EMPTY)), tree is not None)
+            return done_if(shell, tuple(value_deletions(target.key, tree or EMPTY)), tree is not None)
         case DeleteKey():
             return _delete_key(request, shell, root)
         case ImportFile():
@@ -151,18 +151,6 @@ def _delete_key(request: DeleteKey, shell: Shell, root: KeyTree) -> Outcome:
         text = f"The item at HKLM:\\{key} has children and the Recurse parameter was not specified."
         return failed(shell, edits, Win32.ACCESS_DENIED, text)
     return done(shell, edits)
-
-
-def _all_values(key: KeyPath, tree: KeyTree, gone: KeyPath | None = None) -> Iterator[Edit]:
-    return (Edit(Change.DELETE, key, name, gone=gone) for name, _ in tree.values.items())
-
-
-def vanishing(key: KeyPath, tree: KeyTree) -> Iterator[Edit]:
-    """Every value and key that goes with a key, deepest first."""
-    for names, below in reversed(list(tree.walk())):
-        path = KeyPath((*key.names, *names))
-        yield from _all_values(path, below, key)
-        yield Edit(Change.DELETE, path, gone=key)
 
 
 def _import(request: ImportFile, root: KeyTree, file: RunFile | RegFile | None) -> Outcome:

@@ -15,9 +15,8 @@ from failsim.cluster.node import LeaveCluster
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.reconfiguration import Change
 from failsim.cluster.state import OFFLINE, Cluster, Group
-from failsim.driver.core.outcomes import Edit
+from failsim.driver.core.outcomes import Edit, vanishing
 from failsim.driver.core.world import World
-from failsim.driver.execution.edits import vanishing
 from failsim.history import events
 from failsim.registry import ChangeKind, KeyPath, KeyTree, diff
 
