@@ -1,7 +1,7 @@
-"""`import sim` is `import failsim`, where nothing else has that name: programs of the first release go on working.
+"""Import hook that makes `import sim` give `failsim`, for programs written against the first release.
 
-Started with Python by the `.pth` file beside it, so nothing is imported before it is needed. A `sim` of somebody
-else's, in whatever form, is found before this is asked. PYTEST_DONT_REWRITE
+The `.pth` file beside it loads this at Python startup, so it imports nothing until needed. Another package named `sim`
+always takes precedence. Moved modules are resolved by `failsim.compat`. PYTEST_DONT_REWRITE
 """
 
 from __future__ import annotations
@@ -14,34 +14,13 @@ if TYPE_CHECKING:
     from types import CodeType, ModuleType
     from typing import Any
 
-MOVED: dict[str, str] = {
-    "driver.console": "driver.prompt",
-    "driver.membership": "driver.membership_effects",
-    "driver.quorum": "driver.quorum_disk",
-    "driver.registries": "driver.node_registries",
-    "driver.setup": "driver.cluster_changes",
-    "explore.moment": "explore.undecided",
-    "scenario.console": "scenario.command_text",
-    "scenario.remoting": "shells.line",
-    "scenario.session": "shells.line",
-    "world": "simulated",
-    "world.clock": "simulated.clock",
-    "world.disk": "simulated.disk",
-    "world.ground": "simulated.ground",
-    "world.machine": "simulated.machine",
-    "world.rounds": "simulated.rounds",
-    "world.run": "simulated.run",
-}
-"""Modules that have another name by now: from below `sim` to below `failsim`."""
-
 
 def _today(name: str) -> str:
-    below = name.removeprefix("sim").removeprefix(".")
-    return ".".join(part for part in ("failsim", MOVED.get(below, below)) if part)
+    return f"failsim{name.removeprefix('sim')}"
 
 
 class Last:
-    """Asked when nobody else knows `sim`."""
+    """The last finder in `sys.meta_path`, so it is asked only if no other `sim` exists."""
 
     @staticmethod
     def find_spec(name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
@@ -54,7 +33,7 @@ class Last:
 
 
 class Old:
-    """Asked first for what is below `sim`, once that is ours: the very modules of `failsim`, never a second copy."""
+    """Finder and loader for the modules below `sim`. It returns the modules of `failsim`, never copies."""
 
     @staticmethod
     def find_spec(name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:

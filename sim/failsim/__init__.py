@@ -9,9 +9,12 @@ Names are imported on first use, so `import failsim` is fast.
 
 from __future__ import annotations
 
+import sys
 from importlib import import_module
 from importlib.util import find_spec
 from typing import TYPE_CHECKING
+
+from failsim.compat import OldNameFinder
 
 if TYPE_CHECKING:
     from failsim import strategies
@@ -41,6 +44,8 @@ if TYPE_CHECKING:
     from failsim.results import Check, LossMap, Run, Sweep
     from failsim.scenario.model import Scenario
     from failsim.syntax.yaml_document import ScenarioError
+
+sys.meta_path.insert(0, OldNameFinder)
 
 __version__ = "0.1.0"
 

@@ -10,9 +10,18 @@ FLOORS = {"registry": 95, "checkpoint": 95, "judge": 95}
 """Per cent of lines and branches."""
 
 TESTS = (
-    *("judge", "registry", "stories", "clusters/test_brought.py", "crashes/test_sectors.py", "crashes/test_store.py"),
+    *(
+        "judge",
+        "registry",
+        "stories",
+        "checkpoint",
+        "history",
+        "inventory/test_brought.py",
+        "crashes/test_sectors.py",
+        "crashes/test_store.py",
+    ),
     *("laws/test_database.py", "laws/test_runs.py", "quality/test_advice.py", "snapshots/test_documents.py"),
-    "quoting/test_read_back.py",
+    *("syntax/quoting/test_read_back.py", "report/test_terminal.py"),
 )
 """What reaches those rooms' lines, few examples of each. All tests would take ten times as long, for a line or two."""
 

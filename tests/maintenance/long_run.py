@@ -34,7 +34,8 @@ CHECKS = [
     ("laws", "tests/laws"),
     (
         "everything else",
-        "tests/stories tests/registry tests/scenario tests/cli tests/snapshots tests/reports tests/pages tests/plugin",
+        "tests/stories tests/registry tests/scenario tests/cli tests/snapshots tests/report tests/plugin tests/compat "
+        "tests/checkpoint tests/history tests/commands tests/tickets tests/procedure tests/syntax tests/benchmarks",
     ),
 ]
 """What is checked, and where; how many of each is in `tests/sizes.py`."""

@@ -83,9 +83,9 @@ def test_every_page_that_the_code_names_is_there() -> None:
     assert {(path, name) for path, name in named if ROOT / name not in files} == set()
 
 
-def test_the_way_of_a_write_names_what_is_there() -> None:
+def test_the_architecture_page_names_only_code_that_exists() -> None:
     """A function that has gone, or a file, has gone from the page as well."""
-    page = (ROOT / "sim" / "docs" / "explanation" / "way-of-a-write.md").read_text(encoding="utf-8")
+    page = (ROOT / "sim" / "docs" / "explanation" / "architecture.md").read_text(encoding="utf-8")
     code = re.findall(r"(?<!`)`([^`\n]+)`", re.sub(r"```.*?```", "", page, flags=re.DOTALL))
     paths = [each for each in code if "/" in each and " " not in each]
     rooms = {each.stem for each in (ROOT / "sim" / "failsim").iterdir() if each.suffix in ("", ".py")}

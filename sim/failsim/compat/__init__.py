@@ -1,1 +1,92 @@
-"""Compatibility with earlier releases."""
+"""Import hook that keeps the module paths and names of earlier releases working.
+
+`old_names.tsv` maps each old module path, and each renamed or relocated class, function and constant, to its current
+name. It is read only when an import or an attribute lookup would otherwise fail.
+
+Holds:    an old module path gives the current module itself, never a second copy.
+"""
+
+from __future__ import annotations
+
+import sys
+from functools import cache, partial
+from importlib import import_module
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from types import ModuleType
+
+TYPE_CHECKING = False  # avoids importing `typing`
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+
+@cache
+def read_table() -> tuple[dict[str, str], dict[str, str]]:
+    """Return the current path of each old module, and the current `module:name` of each old `module:name`."""
+    from importlib.resources import files  # noqa: PLC0415 - only for programs that use an old name
+
+    text = files(__name__).joinpath("old_names.tsv").read_text(encoding="utf-8")
+    rows = [[f"failsim.{each}" for each in line.split("\t")] for line in text.splitlines() if not line.startswith("#")]
+    modules = {old: new for old, new in rows if ":" not in old}
+    return modules, {old: new for old, new in rows if ":" in old}
+
+
+@cache
+def _old_names_by_current_module() -> dict[tuple[str, str], str]:
+    modules, names = read_table()
+    pairs = ((*old.split(":"), new) for old, new in names.items())
+    return {(modules.get(module, module), name): new for module, name, new in pairs}
+
+
+def _get_old_name(module: str, name: str) -> object:
+    """Serve as a module's `__getattr__`."""
+    target = None if name.startswith("_") else _old_names_by_current_module().get((module, name))
+    if target is None:
+        raise AttributeError(f"module {module!r} has no attribute {name!r}")
+    home, current = target.split(":")
+    return getattr(import_module(home), current)
+
+
+class _CurrentLoader(SourceFileLoader):
+    """Loads a module as usual, and lets it answer to its old names."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        super().exec_module(module)
+        if not hasattr(module, "__path__"):
+            vars(module).setdefault("__getattr__", partial(_get_old_name, module.__name__))
+
+
+class _MovedLoader:
+    """Loads an old module path."""
+
+    def create_module(self, spec: ModuleSpec) -> None:
+        return None
+
+    def exec_module(self, module: ModuleType) -> None:
+        current = import_module(read_table()[0][module.__name__])
+        if hasattr(current, "__path__"):
+            # An old package stays a separate, empty package, so that its submodules are looked up in the table.
+            vars(module).update(__path__=[], __getattr__=partial(_get_from_package, module.__name__, current))
+        else:
+            sys.modules[module.__name__] = current
+
+
+def _get_from_package(old: str, current: ModuleType, name: str) -> object:
+    modules, names = read_table()
+    if f"{old}:{name}" in names:
+        return _get_old_name(current.__name__, name)
+    return import_module(f"{old}.{name}") if f"{old}.{name}" in modules else getattr(current, name)
+
+
+class OldNameFinder:
+    """Finds the modules below `failsim`, by their current or their old paths."""
+
+    @staticmethod
+    def find_spec(name: str, path: Sequence[str] | None = None, target: ModuleType | None = None) -> ModuleSpec | None:
+        if not name.startswith("failsim."):
+            return None
+        spec = PathFinder.find_spec(name, path)
+        if spec is None or spec.origin is None:  # no origin: a folder that an upgrade left behind, with only a cache
+            return ModuleSpec(name, _MovedLoader()) if name in read_table()[0] else None  # type: ignore[arg-type]
+        if type(spec.loader) is SourceFileLoader:
+            spec.loader = _CurrentLoader(name, spec.origin)
+        return spec

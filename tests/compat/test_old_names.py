@@ -1,0 +1,49 @@
+"""Module paths and names of earlier releases still resolve, under both `failsim.` and `sim.`."""
+
+import pickle
+from importlib import import_module
+
+import pytest
+
+from failsim.compat import read_table
+from tests.compat.test_sim_alias import python
+from tests.library import ROOT
+
+MODULES, NAMES = read_table()
+
+
+@pytest.mark.parametrize("top", ["failsim", "sim"])
+def test_every_row_resolves_to_the_current_object(top):
+    def old(name):
+        return import_module(top + name.removeprefix("failsim"))
+
+    for before, now in MODULES.items():
+        assert old(before) is import_module(now) or hasattr(old(before), "__path__"), before
+    for before, now in NAMES.items():
+        (module, name), (home, current) = before.split(":"), now.split(":")
+        assert getattr(old(module), name) is getattr(import_module(home), current), before
+
+
+def test_an_old_package_gives_its_modules_and_names():
+    from failsim.clusters import ClusterError, importing
+
+    assert ClusterError is import_module("failsim").ClusterError
+    assert importing is import_module(MODULES["failsim.clusters.importing"])
+
+
+def test_a_pickle_with_an_old_path_loads():
+    assert pickle.loads(b"cfailsim.history.verdict\nFate\n.") is import_module("failsim").Fate
+
+
+def test_names_that_never_existed_still_fail():
+    with pytest.raises(ModuleNotFoundError):
+        import_module("failsim.clusters.nothing")
+    assert not hasattr(import_module("failsim.judge.fate"), "nothing")
+
+
+def test_current_names_do_not_load_the_table():
+    code = (
+        "import failsim, failsim.cli; failsim.run('scenarios/offline-edit.yaml').to_json(); "
+        "print(failsim.compat.read_table.cache_info().misses)"
+    )
+    assert python(ROOT, "-c", code, path=ROOT / "sim") == (0, "0\n", "")
