@@ -1,4 +1,4 @@
-"""What a script finds set when it begins: its automatic variables, and the environment of a server.
+"""Automatic variables and the default environment variables of a server.
 
 Sources:  about_Automatic_Variables, about_Preference_Variables, about_Environment_Variables.
 """
@@ -19,14 +19,14 @@ _SPACE = "System.Management.Automation"
 
 
 def environment(name: str) -> Any:
-    """The variable of that name, in small letters, where nobody has set it; None: no server has it by itself."""
+    """Return the default value of an environment variable (lowercase name), or None if servers have none."""
     if name in OTHERWISE:
         return Assumed(OTHERWISE[name], otherwise(name))
     return ENVIRONMENT.get(name)
 
 
 def _is_core(shell: Any) -> bool:
-    """Whether the script requires PowerShell 7. Its remote sessions are those of Windows PowerShell even so."""
+    """Return whether PowerShell 7 is required here. Remote sessions always use Windows PowerShell."""
     return shell.node is None and version_of(shell.code.whole.source.text) > 5
 
 
@@ -88,7 +88,7 @@ READ_ONLY = ("true", "false", "?", "home", "pid", "host", "error", "pshome", "ps
 
 
 def is_the_shells(name: str) -> bool:
-    """Whether a variable, in small letters, is one that a script need not set, or names where it is."""
+    """Return whether a variable (lowercase name) is built in or has a scope or drive prefix."""
     return name in AUTOMATIC or name in ("null", "_", "input", "args") or name.endswith("preference") or ":" in name
 
 

@@ -1,4 +1,4 @@
-"""The arguments of a command in a script: splatting, default values, and binding errors in PowerShell's words.
+"""Cmdlet parameter binding: splatting, default values, and PowerShell's binding error messages.
 
 Sources:  about_Splatting, about_Parameters_Default_Values, about_Preference_Variables ($WhatIfPreference).
 """
@@ -22,11 +22,11 @@ __all__ = ["BINDING", "COMMON", "COMMON_SWITCHES", "Cmdlet", "arguments", "bind"
 BINDING = "System.Management.Automation.ParameterBindingException"
 
 Argument = tuple[str, str, Any, str | None]
-"""`value`, `named`, `parameter` or `rest`, the name, the value, and how a number is written."""
+"""The kind (`value`, `named`, `parameter` or `rest`), name, value, and source text of a number."""
 
 
 def arguments(shell: Shell, call: Invocation) -> Iterator[Argument]:
-    """The arguments of a command, with what is splatted taken apart."""
+    """Yield the arguments of a command, with splatted variables expanded."""
     for kind, name, value, written in call.arguments:
         if kind != "splat":
             yield kind, name, value, written
@@ -97,7 +97,7 @@ def _message(wanted: Cmdlet, error: BindingError) -> str:
 
 
 def defaults(shell: Shell, command: str) -> Iterator[tuple[str, Any]]:
-    """What `$PSDefaultParameterValues` has for a command, by the parameters' names in small letters."""
+    """Yield the `$PSDefaultParameterValues` entries for a command, with lowercase parameter names."""
     table = shell.variable("psdefaultparametervalues")
     for key, value in table.pairs() if isinstance(table, Table) and not table.get("Disabled") else ():
         pattern, _, name = text_of(key).lower().partition(":")

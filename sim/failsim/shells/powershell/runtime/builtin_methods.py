@@ -1,7 +1,6 @@
-"""The methods of texts, arrays, tables, dates and objects, as far as they ask nobody.
+"""Methods of strings, arrays, hashtables, dates and objects that need no simulator request.
 
-Sources:  about_Methods, about_Arrays, about_Hash_Tables, the pages of the types of .NET that scripts
-          use; recorded answers of the shell.
+Sources:  about_Methods, about_Arrays, about_Hash_Tables, the .NET API reference; recorded PowerShell output.
 """
 
 from __future__ import annotations
@@ -37,7 +36,7 @@ from failsim.shells.powershell.runtime.values import (
 
 
 def call(of: Any, name: str, given: list[Any]) -> Any:
-    """`$of.name(...)`, of a method that asks nobody. Raises Trouble."""
+    """Evaluate `$of.name(...)`. Raises ScriptError."""
     try:
         found = _called(of, name, given)
     except Unclear as unclear:
@@ -97,7 +96,7 @@ def _called(of: Any, name: str, given: list[Any]) -> Any:
 
 
 def applied(method: Callable[..., Any], name: str, given: list[Any], *of: Any) -> Any:
-    """The result of a library method. Arguments that it does not take are not guessed at. Raises Trouble."""
+    """Call a library method. Raises ScriptError for unsupported arguments instead of guessing."""
     unsupported = Trouble("NotFollowed", f"method .{name}() is not supported with these arguments")
     if any(isinstance(each, Block) for each in given) and name.lower() not in MUTATING:
         raise unsupported
@@ -115,7 +114,7 @@ def _is_number(value: Any) -> bool:
 
 
 def _same(one: Any, other: Any) -> bool:
-    """`Object.Equals` converts nothing: 1 is not '1'. Raises Unclear."""
+    """Compare as `Object.Equals` does, without conversion: 1 is not '1'. Raises UnknownValueError."""
     if isinstance(one, Thing) and one.kind == CUSTOM:
         return one is other
     kinds = {values.type_name(each) if type(each) is not Assumed else "String" for each in (one, other)}
@@ -123,7 +122,7 @@ def _same(one: Any, other: Any) -> bool:
 
 
 def _check_table(table: Table, method: str, given: list[Any]) -> None:
-    """Raises Trouble for a call that the table refuses, and Unclear for a question that it cannot answer."""
+    """Raise ScriptError for an invalid call, and UnknownValueError for a query on unknown contents."""
     if table.ordered and method in ("containskey", "containsvalue", "clone"):
         raise _no_method(table, method)
     if method in ("containskey", "contains", "add", "remove", "set_item") and given[:1] == [None]:
@@ -133,7 +132,7 @@ def _check_table(table: Table, method: str, given: list[Any]) -> None:
 
 
 def _call_each(of: list[Any], name: str, given: list[Any]) -> Any:
-    """A method that an array has not is called on its elements."""
+    """Call a method on each element of an array (member-access enumeration)."""
     if not of or name.lower() in _GROWING:  # an array has these, but its size is fixed
         raise _no_method(of, name)
     return values.collected([result for item in of for result in values.each(call(item, name, given))])
@@ -207,7 +206,7 @@ def _pad(side: str) -> Callable[..., str]:
 
 
 def cased(text: Any, more: tuple[Any, ...]) -> str:
-    """A string for comparing: in lowercase if the further argument, a StringComparison or `$true`, says so."""
+    """Return the string, in lowercase if the extra argument (a StringComparison or `$true`) ignores case."""
     if not more:
         return text_of(text)
     how = more[0] if isinstance(more[0], bool) else convert("StringComparison", more[0]).number % 2
@@ -290,7 +289,7 @@ _TABLE: dict[str, Callable[..., Any]] = {
 
 
 def entries(table: Table) -> Array:
-    """Its pairs, as a pipeline hands them on."""
+    """Return the entries of a hashtable as DictionaryEntry objects."""
     return Array(
         Thing("System.Collections.DictionaryEntry", (("Name", key), ("Key", key), ("Value", value)))
         for key, value in table.pairs()
@@ -405,7 +404,7 @@ def _names_of(key: Thing) -> Any:
 
 
 def _is_in_role(who: Thing, role: Any) -> Any:
-    """Whoever runs the script is an administrator (assumed)."""
+    """Implement `IsInRole`. The user is assumed to be an administrator."""
     administrators = re.search("admin|544", text_of(role), re.IGNORECASE) is not None
     return administrators or Unknown(f"depends on whether the user is a member of {text_of(role)}, which is unknown")
 
@@ -427,7 +426,7 @@ MUTATING = frozenset([*_GROWING, "append", "appendline", "appendformat", "set_it
 OF_LISTS = frozenset([*_ARRAY, *_GROWING, "gettype", "equals", "gethashcode", "item", "get_item"])
 """Methods of a list itself. Any other is called on each element."""
 PURE = frozenset([*_TEXT, *_ARRAY, *_DATE, *_THING, *_TABLE, *harmless_methods.ON_ANY_OBJECT]) - MUTATING
-"""Methods that only compute."""
+"""Methods without side effects."""
 
 _PROPERTIES = re.compile(
     r"\w*(?:name|names|id|path|node|nodes|group|type|address|version|size|time|date|count|line|string)|"

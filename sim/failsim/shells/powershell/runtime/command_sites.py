@@ -1,8 +1,8 @@
-"""The inventory of a script: its statements, commands and method calls, taken from the syntax tree alone.
+"""The inventory of a script's sites: its statements, commands and method calls.
 
-The interpreter has to show what became of each of these points (see `evidence`). The inventory does not use the
-compiler, so a construct that the compiler drops is still listed. Points are numbered in the order of the text, and a
-set of points is an integer with one bit for each.
+The interpreter must account for every site (see `coverage`). The inventory is built from the syntax tree, not by the
+compiler, so a construct that the compiler drops is still listed. Sites (`points` in the code) are numbered in source
+order, and a set of sites is an integer bitmask.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from failsim.syntax.powershell.lexer import Node
 
 STATEMENT, COMMAND, METHOD, BODY = "statement", "command", "call", "script"
-"""The kinds of points. A body is that of the script itself, of a function or of a script block."""
+"""The kinds of sites. A body belongs to the script itself, a function or a script block."""
 
 
 class Point(NamedTuple):
@@ -37,7 +37,7 @@ def is_node(part: Any) -> bool:
 
 
 def numbers(points: int) -> Iterator[int]:
-    """The numbers of a set of points, in ascending order."""
+    """Yield the site numbers in a bitmask, in ascending order."""
     while points:
         lowest = points & -points
         yield lowest.bit_length() - 1
@@ -45,10 +45,10 @@ def numbers(points: int) -> Iterator[int]:
 
 
 class Inventory:
-    """The points of one text.
+    """The sites of one source text.
 
-    `owned`: for each body, the points that are written directly in it. `uses`: for each name of a command or of a
-    variable (`$undo`), the points that use it. `assignments`: how often each variable is given a value.
+    `owned`: for each body, the sites directly in it. `uses`: for each command or variable name (`$undo`), the sites
+    that use it. `assignments`: how often each variable is assigned.
     """
 
     def __init__(self, script: Node) -> None:
@@ -60,24 +60,24 @@ class Inventory:
         self._node(script, None, 0)
 
     def point(self, kind: str, offset: int) -> int:
-        """The point of this kind at this offset, as a set; empty if there is none."""
+        """Return the site of this kind at this offset as a bitmask, or 0 if there is none."""
         found = self._ranges.get((kind, offset))
         return 0 if found is None else 1 << found[0]
 
     def subtree(self, kind: str, offset: int) -> int:
-        """That point, and all points within it."""
+        """Return the site at this offset and all sites nested in it."""
         first, end = self._ranges.get((kind, offset), (0, 0))
         return (1 << end) - (1 << first)
 
     def inside(self, points: int) -> int:
-        """These points, and all points within them."""
+        """Return these sites and all sites nested in them."""
         found = 0
         for number in numbers(points):
             found |= self.subtree(self.points[number].kind, self.points[number].node[1])
         return found
 
     def within(self, nodes: Iterable[Any]) -> int:
-        """All points in these parts of the syntax tree."""
+        """Return all sites in these parts of the syntax tree."""
         found = 0
         for node in nodes:
             whole = is_node(node) and self.subtree(STATEMENT, node[1]) | self.subtree(node[0], node[1])
@@ -103,7 +103,7 @@ class Inventory:
                 self._close(number)
 
     def _node(self, node: Node, owner: int | None, around: int, *, piped: bool = False, name: str = "") -> None:
-        """Add the points of a node. `around`: the innermost point that contains it."""
+        """Add the sites of a node. `around` is the innermost site that contains it."""
         own = node[0] in (COMMAND, METHOD, BODY)
         if own:
             around = self._add(Point(node[0], node, owner, piped, name))

@@ -1,7 +1,7 @@
-"""A script as a program for a machine with a stack: steps, each a tuple of its name and what it needs.
+"""Compiler from the syntax tree to instructions for a stack machine. An instruction is `(opcode, *operands)`.
 
-`statement` leaves nothing on the stack and writes to the output; `value` leaves one value there. What jumps out of
-somewhere (an error, `break`, `return`) finds its way by the blocks that are open: see `running`.
+The code from `Emitter.statement` writes to the output and leaves nothing on the stack; that from `Emitter.value`
+pushes one value. Errors, `break` and `return` unwind through the frame's open blocks: see `state`.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ Step = tuple[Any, ...]
 
 
 class Parameter:
-    """A parameter of a function: its type as written, and what its attributes say.
+    """A function parameter, with its declared type and its attributes.
 
-    `sets`: the parameter sets to which it belongs (an empty name: all), each with whether it is mandatory there.
+    `sets`: its parameter sets (an empty name means all), each with whether it is mandatory there.
     """
 
     __slots__ = ("aliases", "attributes", "kind", "mandatory", "name", "piped", "piped_by_name", "position", "sets")
@@ -60,9 +60,9 @@ def _set_name(key: str, attributes: str) -> str:
 
 
 class Doubt:
-    """Statements that are not run where what decides over them is not known, and the text in which they stand.
+    """Statements that are skipped if the condition that controls them is unknown, with their source.
 
-    `first`: so many of them run where a condition holds, and the others where it does not.
+    The first `first` statements run if the condition is true, and the rest if it is false.
     """
 
     __slots__ = ("_points", "first", "nodes", "source")
@@ -75,21 +75,20 @@ class Doubt:
 
     @property
     def points(self) -> int:
-        """The points of the inventory in these statements."""
+        """The sites in these statements."""
         if self._points is None:
             self._points = self.source.inventory.within(self.nodes)
         return self._points
 
 
 class Code:
-    """What a script, a function or a block runs. `number` names it within its script.
+    """The compiled code of a script, function or block. `number` identifies it within its script.
 
-    `lines`, `offsets`: where each step stands. `begins`: the statements that begin at each step, and `leads_to`: all
-    that does not run if the step is left out; both as points of the inventory. `body`: its own number there.
-
-    `named`: the blocks `begin`, `process` and `end`, where they are written out. The code runs each of them once; a
-    pipeline runs `defaults`, which gives parameters their default values, and then the blocks as objects come.
-    `bound`: it takes what every cmdlet takes, and nothing that it does not name. `whole`: all of it, as it is written.
+    `lines`, `offsets`: the position of each instruction. `begins`: the statements that start at each instruction.
+    `leads_to`: the sites that do not run if the instruction is skipped. `body`: this code's own site number.
+    `named`: the explicit `begin`, `process` and `end` blocks. Run directly, the code runs each once; a pipeline runs
+    `defaults`, which sets default parameter values, and then the blocks as objects arrive.
+    `bound`: it accepts the common parameters and no undeclared arguments. `whole`: all of its statements.
     `attributes`: those before `param`, in lowercase and without white space.
     """
 
@@ -115,10 +114,10 @@ class Code:
 
 
 class Compiler:
-    """Makes the codes of one text. `inside`: the line of the script that runs this text, if it is none of its own.
+    """The compiler for one source text. `inside`: for embedded text, the line of the script that runs it.
 
-    `called`: it is a script for itself, which `exit` leaves. `file`: its name, if it is in a file of its own.
-    `functions`: the names of the functions that it defines, by their lower case.
+    `called`: the text is a separate script, which `exit` leaves. `file`: its file name, if it has one.
+    `functions`: the names of the functions that it defines, keyed by lowercase name.
     """
 
     inventory: Inventory
@@ -130,7 +129,7 @@ class Compiler:
         self._inside = inside
         self._breaks = [found.start() for found in re.finditer("\n", text)]
         self.identity = int.from_bytes(sha256(f"{inside}:{text}".encode("utf-8", "surrogatepass")).digest()[:8])
-        # A code is known by its number, in other processes too: a text that is run later has numbers of its own.
+        # Code numbers must be the same in every process, so text that is compiled later gets its own range.
         self._count = 0 if inside is None else self.identity
         self.functions: dict[str, str] = {}
 
@@ -145,12 +144,12 @@ class Compiler:
         return Location(bisect(self._breaks, offset - 1) + 1, self.file, self.line(offset))
 
     def script(self, node: Node) -> Code:
-        """The code of the whole text."""
+        """Compile the whole text."""
         self.inventory = Inventory(node)
         return self.body(node)
 
     def body(self, node: Node) -> Code:
-        """The code of a script, a function or a block."""
+        """Compile a script, function or block."""
         _, begin, params, named, body, bound = node
         number = self.inventory.point(BODY, begin).bit_length() - 1
         code = self.code([*body, *(each for statements in named.values() for each in statements)], number)
@@ -177,13 +176,16 @@ class Compiler:
         return code
 
     def code(self, nodes: Sequence[Node], body: int) -> Code:
-        """A code without steps, for these statements of a body."""
+        """Create an empty Code for these statements of a body."""
         self._count += 1
         return Code(self._count, Doubt(self, nodes), body)
 
 
 class Part:
-    """Adds steps to a code. A place that is not known yet is a list, which `close` puts in its place."""
+    """An emitter that appends instructions to a Code.
+
+    A jump label is a list: `later` creates it, `here` binds it, and `close` replaces it with its address.
+    """
 
     def __init__(self, compiler: Compiler, code: Code) -> None:
         self.compiler = compiler
@@ -192,7 +194,7 @@ class Part:
         self._begins = self._leads_to = 0
 
     def step(self, offset: int, *what: Any, points: int = 0) -> None:
-        """Add a step. `points`: what it executes, besides the statements that begin with it."""
+        """Emit an instruction. `points`: the sites it executes, besides the statements that start with it."""
         self.code.steps.append(what)
         self.code.begins.append(self._begins)
         self.code.leads_to.append(self._leads_to | points)
@@ -213,7 +215,7 @@ class Part:
         self.code.steps = [tuple(map(_settled, step)) for step in self.code.steps]
 
     def _begin(self, node: Node) -> None:
-        """The next step begins this statement."""
+        """Mark the next instruction as the start of this statement."""
         self._begins |= self.inventory.point(STATEMENT, node[1])
         self._leads_to |= self.inventory.subtree(STATEMENT, node[1])
 
@@ -229,7 +231,7 @@ class Part:
             self.here(over)
 
     def section(self, at: int, name: str, nodes: list[Node]) -> None:
-        """A named block."""
+        """Compile a `begin`, `process` or `end` block."""
         inner = self.code.named[name] = self.compiler.code(nodes, self.code.body)
         part = Part(self.compiler, inner)
         part.statements(nodes)
@@ -247,7 +249,7 @@ class Part:
             self.guarded(node)
 
     def _with_traps(self, nodes: list[Node], traps: list[Node]) -> None:
-        """A trap takes the errors of all statements beside it, and the next of them runs afterwards (about_Trap)."""
+        """Compile statements so that the traps handle their errors and the next statement runs (about_Trap)."""
         handlers = tuple((kinds, self._handler(at, body)) for _, at, kinds, body in traps)
         self.step(traps[0][1], "traps", self.doubt(*traps), points=self.inventory.within(traps))
         for node in nodes:
@@ -262,7 +264,7 @@ class Part:
             self.here(end)
 
     def _handler(self, at: int, body: list[Node]) -> Code:
-        """The body of a trap: at its end the error is shown, `continue` hides it, and `break` throws it again."""
+        """Compile a trap's body. Its end shows the error, `continue` hides it, and `break` rethrows it."""
         code = self.compiler.code(body, self.code.body)
         part = Part(self.compiler, code)
         hidden, thrown, end = part.later(), part.later(), part.later()
@@ -281,7 +283,7 @@ class Part:
         return code
 
     def guarded(self, node: Node) -> None:
-        """A statement; an error in it is told, and the next one runs."""
+        """Compile a statement so that an error in it is reported and the next statement runs."""
         if node[0] in ("nothing", "break", "continue"):
             self.statement(node)
             return
@@ -323,7 +325,7 @@ class Part:
         self.step(at, "run", len(commands), starts, points=points)
 
     def _background(self, at: int, elements: list[Node]) -> None:
-        """What ends in `&` runs here at once: nobody waits for it, and nothing here takes its time."""
+        """Compile a pipeline that ends in `&`. It runs immediately instead of in the background."""
         if len(elements) == 1 and elements[0][0] != "command":
             self.statement(elements[0])
         else:
@@ -387,7 +389,7 @@ class Part:
         self._store(at, target)
 
     def _store(self, at: int, target: Node) -> None:
-        """Put the value on the stack where it belongs, and leave it there."""
+        """Store the top of the stack in `target`, without popping it."""
         match target:
             case ("var", _, name):
                 self.step(at, "set", name, None)
@@ -417,7 +419,7 @@ class Part:
                 raise SyntaxProblem("invalid assignment; the left side must be a variable, property or index", at)
 
     def _result(self, node: Node) -> None:
-        """The value that a statement comes to."""
+        """Push the value of a statement."""
         if node[0] in _STATEMENTS and node[0] != "assign":
             self.step(node[1], "collect")
             self.statement(node)
@@ -431,7 +433,7 @@ class Part:
         for condition, body in ways:
             over = self.later()
             self._result(condition)
-            # One that is not known leaves open which of these runs.
+            # If the condition is unknown, any of the remaining branches may run.
             doubt = Doubt(self.compiler, later[1:], len(body))
             later = later[1 + len(body) :]
             self.step(condition[1], "unless", over, end, doubt)
@@ -665,7 +667,7 @@ class Part:
                 self._result(node)
 
     def _written(self, node: Node) -> str:
-        """A call in the text, from what it is called on to the end of its line."""
+        """Return the source text of a method call, from its receiver to the end of the line."""
         first = node
         while first[0] in ("call", "member", "index") and isinstance(first[2], tuple):
             first = first[2]
@@ -723,7 +725,7 @@ class Part:
 
 
 def _settled(part: Any) -> Any:
-    """A place by its number."""
+    """Replace a label in an operand with its address."""
     if isinstance(part, list):
         return part[0]
     if isinstance(part, tuple) and len(part) == 3 and isinstance(part[1], list):
@@ -764,7 +766,7 @@ _STATEMENTS = frozenset(
 
 
 def _number(what: tuple[Any, ...], at: int) -> Any:
-    """The value of a number as it is written."""
+    """Evaluate a numeric literal."""
     if what[0] == "negative":
         found = _number(what[1], at)
         return type(found)(-found) if not isinstance(found, int) else sized(-int(found))

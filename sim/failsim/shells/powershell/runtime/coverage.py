@@ -1,7 +1,7 @@
-"""The interpreter's evidence of what became of each point of a script (see `inventory`).
+"""Coverage tracking: the outcome of each site of a script (see `command_sites`).
 
-A point is executed, skipped for a known reason, or missed. A point without evidence counts as missed when the account
-is closed (see `closing`), so a construct that the interpreter drops makes the result inconclusive.
+A site is executed, skipped for a known reason, or missed. A site with no evidence at the end of the script counts as
+missed, so a construct that the interpreter drops makes the result inconclusive.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from failsim.history.account import Location
 from failsim.shells.powershell.runtime.compiler import Compiler
 
 Reasons = tuple[tuple[int, str], ...]
-"""Sets of points, each with a reason. No point is in two of them."""
+"""Disjoint sets of sites, each with a reason."""
 
 
 class Origin(Struct, frozen=True):
@@ -25,7 +25,7 @@ class Origin(Struct, frozen=True):
 
 
 class Cause(Struct, frozen=True):
-    """Why points do not run. `known`: they are skipped; otherwise they are missed."""
+    """The reason why sites do not run. They count as skipped if `known`, and as missed otherwise."""
 
     why: str
     known: bool
@@ -33,11 +33,11 @@ class Cause(Struct, frozen=True):
 
 
 class Evidence:
-    """The evidence for the points of one text. Each attribute that is an integer is a set of points.
+    """The coverage of one source text. Each integer attribute is a bitmask of sites.
 
-    `suspects`: the points that could change a registry, a service or the cluster. `covered`: those with any evidence.
-    `owed`: those of the bodies that were entered, which all need evidence. `skipped` and `missed`: the reasons.
-    `created`: the bodies of script blocks that were made into values. A skip at another time does not excuse them.
+    `suspects`: sites that could change a registry, a service or the cluster. `covered`: those with any evidence.
+    `owed`: those in bodies that were entered, which all need evidence. `skipped` and `missed`: the reasons.
+    `created`: the bodies of script blocks that became values. A skip at another time does not cover them.
     """
 
     __slots__ = ("covered", "created", "executed", "missed", "owed", "skipped", "source", "suspects")
@@ -49,45 +49,45 @@ class Evidence:
         self.missed: Reasons = ()
 
     def enter(self, body: int) -> None:
-        """The body with this number begins to run."""
+        """Record that the body with this number starts to run."""
         self.execute(1 << body)
         self.owed |= self.source.inventory.owned[body]
 
     def execute(self, points: int) -> None:
-        """These points were executed and modelled. An earlier skip of one no longer covers the points within it."""
+        """Mark sites as executed and modelled. An earlier skip of one no longer covers its nested sites."""
         if again := points & self.covered & ~self.executed & _union(self.skipped):
             self.reopen(self.source.inventory.inside(again) & ~_union(self.missed))
         self.executed |= points
         self.covered |= points
 
     def skip(self, points: int, why: str) -> None:
-        """These points did not run, and would not have run on the real cluster either.
+        """Mark sites that did not run and would not have run on the real cluster either.
 
-        What is within a point that ran at another time needs evidence from that time.
+        Sites nested in a site that ran at another time need evidence from that time.
         """
         points &= ~self.source.inventory.inside(points & self.executed)
         self.skipped = self._with(self.skipped, points, why)
 
     def miss(self, points: int, why: str) -> None:
-        """These points did not run, and nothing shows that this was meant. Running them another time is no help."""
+        """Mark sites that did not run, possibly unintentionally. Running them at another time does not undo this."""
         self.missed = self._with(self.missed, points, why)
 
     def record(self, points: int, cause: Cause) -> None:
-        """These points do not run."""
+        """Mark sites as skipped or missed, depending on the cause."""
         (self.skip if cause.known else self.miss)(points, cause.why)
 
     def create(self, body: int, points: int) -> None:
-        """A script block with this number and these points has become a value."""
+        """Record that a script block with this number and these sites has become a value."""
         if points & self.suspects:
             self.created |= 1 << body
 
     def reopen(self, points: int) -> None:
-        """These points were skipped, but that reason no longer holds."""
+        """Undo the skip of these sites, because its reason no longer applies."""
         self.covered &= ~(points & ~self.executed)
         self.skipped = tuple((each & ~points, why) for each, why in self.skipped)
 
     def hand_over(self, points: int) -> None:
-        """These points depend on an unknown value; whatever they could change has been reported already."""
+        """Cover sites that depend on an unknown value. Their possible effects are already reported."""
         self.covered |= points
 
     def _with(self, reasons: Reasons, points: int, why: str) -> Reasons:
@@ -100,7 +100,7 @@ class Evidence:
         return bool(self.suspects or self.owed & ~self.covered)
 
     def key(self) -> tuple[int, ...]:
-        """All that the verdict depends on. Whether a point was executed or skipped decides only about warnings."""
+        """Return the state that the verdict depends on. Executed versus skipped only affects warnings."""
         missed, idle = _union(self.missed) & self.suspects, self.created & ~self.executed
         return self.covered & self.suspects, missed, self.owed & ~self.covered, idle
 
@@ -110,5 +110,5 @@ def _union(reasons: Reasons) -> int:
 
 
 def reason_for(number: int, reasons: Reasons) -> str:
-    """The reason that is recorded for a point; empty if there is none."""
+    """Return the reason recorded for a site, or an empty string."""
     return next((why for points, why in reasons if points >> number & 1), "")

@@ -1,6 +1,6 @@
-"""Dates: the calendar of a run begins on a day that no scenario names, at the hour at which it begins.
+"""Date parsing and formatting. Scenarios do not specify the calendar date on which a run starts.
 
-Assumed:  that day is 1 January 2026: it serves in names, and what is compared with another day is not known.
+Assumed:  it is 1 January 2026. That date can be used in names, but comparing it with another date is unknown.
 """
 
 from __future__ import annotations
@@ -12,7 +12,6 @@ from typing import Any
 from failsim.shells.powershell.runtime.values import Assumed, Date, Trouble, not_modelled
 
 FIRST = datetime(2026, 1, 1)
-"""When a run begins."""
 
 _CODES = {
     "yyyy": "%Y", "yy": "%y", "MMMM": "%B", "MMM": "%b", "MM": "%m", "dddd": "%A", "ddd": "%a", "dd": "%d",
@@ -29,12 +28,12 @@ _READ_TIMES = ("%H:%M", "%H:%M:%S")
 
 
 def when(date: Date) -> datetime:
-    """The day and the hour; in a check, where a time may be any in a window, the day on which it begins."""
+    """Convert a Date. A symbolic time, as used in a check, becomes the start of the run."""
     return FIRST + timedelta(microseconds=date.at) if isinstance(date.at, int) else FIRST
 
 
 def read_date(text: str) -> Date:
-    """The moment that a text names. Raises Trouble."""
+    """Parse a date or time. Raises ScriptError."""
     for form in (*_READ, *_READ_TIMES):
         try:
             found = datetime.strptime(text.strip(), form)
@@ -50,13 +49,13 @@ def read_date(text: str) -> Date:
 
 
 def shown(date: Date, form: str) -> str:
-    """The date in a form of .NET: `yyyy-MM-dd`, `HH:mm`, `g`."""
+    """Format a date with a .NET format string: `yyyy-MM-dd`, `HH:mm`, `g`."""
     moment = when(date)
     return "".join(_shown(part, moment) for part in _PART.finditer(_NAMED.get(form, form)))
 
 
 def written(date: Date, form: str) -> str:
-    """The date as a text: one with the day of the run is another one in reality."""
+    """Format a date, and mark the result as Assumed if it contains the day of the run."""
     text = shown(date, form)
     has_day = any(part[4] and part[4][0] in "yMd" for part in _PART.finditer(_NAMED.get(form, form)))
     return Assumed(text, DAY, marks=True) if has_day and is_today(date) else text
@@ -66,7 +65,7 @@ _UNIX = {"Y": "yyyy", "y": "yy", "m": "MM", "d": "dd", "H": "HH", "I": "hh", "M"
 
 
 def from_unix(form: str) -> str | None:
-    """A format of `Get-Date -UFormat` as one of .NET; None if it has a specifier that is not modelled."""
+    """Convert a `Get-Date -UFormat` format to a .NET one. Return None for an unsupported specifier."""
     parts = [_UNIX.get(code) if code else f"\\{char}" for code, char in re.findall(r"%(.)|(.)", form, re.DOTALL)]
     return None if None in parts else "".join(filter(None, parts))
 
@@ -91,5 +90,5 @@ def _shown(part: re.Match[str], moment: datetime) -> str:
 
 
 def is_today(date: Date) -> bool:
-    """Whether this is a moment of the run, whose day nobody knows, and none that a script names."""
+    """Return whether the date is relative to the run, whose day is unknown, rather than a literal date."""
     return not isinstance(date.at, int) or abs(date.at) < 3 * 86_400_000_000

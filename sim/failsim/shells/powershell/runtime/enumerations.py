@@ -1,7 +1,7 @@
-"""Enumerations: values that are a name and a number, and are compared as either.
+"""Enum values, which compare by name or by number.
 
-Sources:  facts 58-60 (the states of a cluster's objects), the pages of the enumerations of .NET, about_Enum; a value is
-          compared with what becomes one of its type (about_Comparison_Operators).
+Sources:  facts 58-60 (states of cluster objects), the .NET API reference, about_Enum; about_Comparison_Operators (the
+          other operand is converted to the enum type).
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from collections.abc import Iterable
 
 
 class Member(str):
-    """A member of an enumeration: its name is its text. `of`: the type; `number`: what it stands for."""
+    """An enum member. The string is its name, `of` its type and `number` its value."""
 
     of: str
     number: int
@@ -81,13 +81,13 @@ KNOWN: dict[str, dict[str, int]] = {
     "Microsoft.Win32.RegistryView": {"Default": 0, "Registry64": 256, "Registry32": 512},
     "Microsoft.Win32.RegistryValueOptions": _numbered("None DoNotExpandEnvironmentNames"),
 }  # fmt: skip
-"""The enumerations of .NET and of the cluster that scripts name, with their members."""
+"""The supported .NET and cluster enums, with their members."""
 
 
 def find(kind: str) -> tuple[str, dict[str, int]] | None:
-    """The enumeration that a type in brackets means, with or without `System.`; None: it is not known as one.
+    """Look up an enum by type name, with or without `System.`. Return None if it is not a known enum.
 
-    One that a script defines says itself what it has: `Mode{Slow,Fast=5}`.
+    The type name of an enum that a script defines includes its members: `Mode{Slow,Fast=5}`.
     """
     own, brace, listed = kind.partition("{")
     if brace:
@@ -101,17 +101,16 @@ def find(kind: str) -> tuple[str, dict[str, int]] | None:
 
 
 def member(kind: str, value: str | int) -> Member | None:
-    """The member of that name, whatever its case, or of that number; None: there is none that is known."""
+    """Return the member with this name (case-insensitive) or number, or None."""
     found = find(kind)
     return None if found is None else of_names(found[0], found[1].items(), value)
 
 
 def begins_one(kind: str, text: str) -> bool:
-    """Whether the name of a member starts with this text."""
     return any(name.lower().startswith(text.lower()) for name in (find(kind) or ("", {}))[1])
 
 
 def of_names(kind: str, names: Iterable[tuple[str, int]], value: str | int) -> Member | None:
-    """As `member`, of an enumeration that has these names and numbers."""
+    """Like `member`, for an enum given by its names and numbers."""
     text = str(value).strip().lower()
     return next((Member(name, kind, number) for name, number in names if text in (name.lower(), str(number))), None)

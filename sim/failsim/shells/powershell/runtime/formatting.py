@@ -16,7 +16,7 @@ WIDEST = 10_000
 
 
 def formatted(template: str, given: list[Any]) -> str:
-    """The template with the values in its holes. Raises Trouble."""
+    """Fill the placeholders of a composite format string. Raises ScriptError."""
 
     def filled(hole: re.Match[str]) -> str:
         if hole[0] in ("{{", "}}"):
@@ -64,7 +64,7 @@ def _span(value: Span, form: str) -> str:
 
 
 def number(value: int | float | Decimal, form: str) -> str:
-    """A number in a form of .NET: `N0`, `D4`, `X8`, `0.00`, `#,##0`."""
+    """Apply a .NET numeric format: `N0`, `D4`, `X8`, `0.00`, `#,##0`."""
     standard = re.fullmatch(r"([A-Za-z])(\d{0,2})", form)
     if standard is None:
         return _custom(value, form)
@@ -94,7 +94,7 @@ def number(value: int | float | Decimal, form: str) -> str:
 
 
 def _custom(value: int | float | Decimal, form: str) -> str:
-    """`0.00`, `#,##0`, `000`: as many digits as there are zeros, with what stands around them."""
+    """Apply a custom numeric format such as `0.00`, `#,##0` or `000`, keeping any literal text around it."""
     if re.search("[;%]|[0#][Ee]", form):
         raise not_modelled(f"the number format {form}")
     picture = re.search(r"[0#][0#,]*(?:\.[0#]+)?", form)

@@ -1,4 +1,4 @@
-"""What runs, as data: the frames of a script in progress, its scopes, and how all of it is copied and compared."""
+"""The interpreter's frames and scopes, kept as plain data so that they can be copied and compared."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from failsim.shells.windows_defaults import FOLDER
 
 
 class Scope:
-    """The variables and functions of a script, a function or a block; what is not here may be further out.
+    """The variables and functions of a script, function or block. Lookups fall back to the `outer` scope.
 
-    `kinds`: the types that variables keep. `root`: the script's own scope, where `$script:x` is.
+    `kinds`: the type constraints of variables. `root`: the script scope, which contains `$script:x`.
     """
 
     __slots__ = ("functions", "kinds", "outer", "root", "variables")
@@ -47,9 +47,9 @@ class Scope:
 
 
 class Invocation:
-    """A command with its arguments, before it is known what it is. `line`: where it stands; `text`: how.
+    """A command with its arguments, before its name is resolved. `text` is its source text.
 
-    `source` identifies its text, and `point` is its entry in the inventory of that text.
+    `source` identifies the compiled text that contains it, and `point` is its site there.
     """
 
     __slots__ = ("arguments", "line", "location", "name", "operator", "point", "source", "text")
@@ -65,14 +65,13 @@ class Invocation:
 
 
 class Stage:
-    """A command within a pipeline. `does`: the cmdlet, `function` or `program`; `given`: its arguments by parameter.
+    """One command in a pipeline. `does`: the cmdlet, `function` or `program`. `given`: its bound arguments.
 
-    `out`: where its output goes: a list, the next stage, or None: the screen. `kept`: what it remembers from one object
-    to the next. `full`: it takes no more. `errors`: what its `-ErrorVariable` holds. `harmless`: the cmdlet has
-    found that it changes nothing that matters for the current object, such as a file instead of a key.
-
-    For the account (see `tracking`): `took`: it has had an object, or has run by itself. `proved`: it was modelled for
-    the current object. `failed`: the error that it met instead. `waiting`: the codes that it has not run yet.
+    `out`: its output target: a list, the next stage, or None for the console. `kept`: state kept between input objects.
+    `full`: it accepts no more input. `errors`: its `-ErrorVariable`. `harmless`: the cmdlet changes nothing relevant
+    for the current object, such as a file instead of a key.
+    For coverage: `took`: it has received an object or run without input. `proved`: it was modelled for the current
+    object. `failed`: the error that occurred instead. `waiting`: the code that it has not run yet.
     """
 
     __slots__ = (
@@ -97,9 +96,9 @@ class Stage:
 
 
 class Process:
-    """What a PowerShell has for itself. `drives`: the keys where its own begin, by their names in small letters.
+    """The state of one PowerShell process. `drives`: the root keys of its own drives, by lowercase name.
 
-    `scope`: what the blocks that were sent to it have set; `defaults`: its `$PSDefaultParameterValues`.
+    `scope`: the variables set by blocks that were sent to it. `defaults`: its `$PSDefaultParameterValues`.
     `location`: the default location stack, then the current location. `stacks`: the named ones, by lowercase name.
     `stack`: the name of the one in use; empty for the default stack.
     """
@@ -118,9 +117,9 @@ class Process:
 
 
 class Run:
-    """A code that runs: the next step, its values, where its output goes, and what is open (see `running`).
+    """One activation of a Code: program counter, value stack, output targets and open blocks (see `state`).
 
-    `node`: where its commands run; None: where the script does. `entered`: what `return` leaves.
+    `node`: the node on which its commands run, or None for the script's own node.
     """
 
     __slots__ = ("at", "code", "node", "open", "outs", "process", "scope", "values")
@@ -136,12 +135,12 @@ class Run:
         self.process = process
 
     def points_before(self, to: int) -> int:
-        """The points of the inventory that a jump to this step leaves out."""
+        """Return the sites that a jump to instruction `to` skips."""
         return functools.reduce(operator.or_, self.code.leads_to[self.at : to], 0)
 
 
 class Pipe:
-    """A pipeline that runs: what it begins with (None: with its first command), and how far it is."""
+    """A running pipeline. `first` is its input, or None if it starts with a command."""
 
     __slots__ = ("first", "line", "phase", "stages", "well")
 
@@ -154,7 +153,7 @@ class Pipe:
 
 
 class Feed:
-    """Objects on their way to a stage, one after the other."""
+    """A frame that passes objects to a pipeline stage, one at a time."""
 
     __slots__ = ("at", "items", "to")
 
@@ -165,7 +164,7 @@ class Feed:
 
 
 class Then:
-    """What is to be done when the frames above are over, or when the world has answered: a function by its name."""
+    """A function, given by name, to call when the frames above it end or the simulator answers `ask`."""
 
     __slots__ = ("ask", "given", "name")
 
@@ -181,7 +180,7 @@ def _slots(kind: Any) -> tuple[str, ...]:
 
 
 def copied(value: Any, known: dict[int, Any]) -> Any:
-    """The same data, independent; what was one object is one again."""
+    """Copy interpreter state, preserving shared references."""
     kind: Any = type(value)
     if kind in _PLAIN:
         return value
@@ -220,7 +219,7 @@ _PLAIN = frozenset({int, str, bool, float, type(None), bytes, frozenset, Nothing
 
 
 def compared(value: Any, known: dict[int, int], leaf: Callable[[Any], Any]) -> Any:
-    """What can be compared in its place: equal for data that goes on alike. `leaf` gives that of other objects."""
+    """Return a key that is equal for states that behave identically. `leaf` gives the key of other objects."""
     kind: Any = type(value)
     if kind in _PLAIN:
         return value if kind not in (bool, float) else (kind, value)

@@ -1,8 +1,7 @@
-"""A PowerShell script in progress: its frames and variables, where its output goes, and what jumps out of them.
+"""Interpreter state: frames, variables, output, error handling and stack unwinding.
 
-What is `open` in a frame decides where a script goes on when something jumps out: a `statement` takes an error that no
-`try` waits for, tells it, and the next one runs; `loop`, `try` and `finally` are what they are called; `under` gives a
-variable its value back.
+A frame's `open` blocks decide where unwinding stops. A `statement` block reports an error that no `try` would catch
+and continues with the next statement. `loop`, `try` and `finally` work as in PowerShell. `under` restores a variable.
 
 Sources:  about_Try_Catch_Finally, about_Throw, about_Break, about_Preference_Variables ($ErrorActionPreference),
           about_Scopes; MS-PSLS 8.
@@ -30,31 +29,31 @@ from failsim.shells.reasons import Reason, failed, needs_edit, stopped
 from failsim.shells.windows_defaults import UNSET
 
 DEEPEST = 300
-"""So deep may functions call each other."""
 
 _STOPS = re.compile(r"\s-(?:ErrorA\w*|ea)\W+(?:Stop|1)\b", re.IGNORECASE)
 """`-ErrorAction Stop`, for cmdlets whose parameters are not bound here."""
 
 Signal = tuple[Any, ...]
-"""What jumps out: `error` with its record and whether it ends the script, `break` and `continue` with a label,
-`return`, `exit` with a status, `stop` with the last frame that `Select-Object -First` ends.
-Once it is on its way, its `Cause` comes last."""
+"""The reason for unwinding: `error` with its record and whether it ends the script, `break` or `continue` with a
+label, `return`, `exit` with an exit code, or `stop` with the last frame that `Select-Object -First` ends.
+`Shell.leave` appends its `SkipCause`.
+"""
 
 
 class Over(Exception):  # noqa: N818 - no error
     """The script has ended."""
 
 
-class Left(Exception):  # noqa: N818 - no error: the script goes on elsewhere
-    """A cmdlet is left in the middle: the script has jumped out of it."""
+class Left(Exception):  # not an error: the script continues elsewhere
+    """Aborts a cmdlet after the script has unwound past it."""
 
 
 class Shell:
-    """A script in progress. `result`: what it has written, where somebody collects it.
+    """A running script. `result`: its output, if the caller collects it.
 
-    `processes`: its own under None, and those of its sessions by their ids. `evidence`: for each text that it
-    has run, by its identity. `passed_over`: the locations that it has reported. `notes`: the closed account, as far as
-    it has not been handed over. `guess`: what has been assumed since the last change; see `skip`.
+    `processes`: its own process under None, and its sessions by ID. `evidence`: the coverage of each text that it has
+    run, by identity. `passed_over`: the locations reported as skipped. `notes`: final coverage results not yet
+    delivered. `guess`: the assumption made since the last change; see `skip`.
     """
 
     __slots__ = (
@@ -109,11 +108,11 @@ class Shell:
     # --- evidence
 
     def suspects(self, source: Compiler) -> int:
-        """The points of a text that could change something, whatever its variables hold."""
+        """Return the sites of a text that could change something, regardless of variable values."""
         raise NotImplementedError
 
     def evidence_of(self, source: Compiler) -> Evidence:
-        """The evidence for the points of a text so far."""
+        """Return the coverage of a text, creating it on first use."""
         found = self.evidence.get(source.identity)
         if found is None:
             found = self.evidence[source.identity] = Evidence(source)
@@ -126,7 +125,7 @@ class Shell:
         frame.at = to
 
     def _unless_guessed(self, why: str) -> Cause:
-        """A guess may lead a script to its changes, but never past them: until the next change, no skip is known."""
+        """Return a skip cause. After a guess, skips count as missed until the next change."""
         return Cause(
             f"{why}, but only under the assumption that {self.guess}" if self.guess else why, known=not self.guess
         )
@@ -144,7 +143,7 @@ class Shell:
         self.evidence[frame.code.whole.source.identity].record(frame.points_before(to), cause)
 
     def abandon(self, frame: Any, cause: Cause) -> None:
-        """Record that what a frame has yet to do does not happen."""
+        """Record that the rest of a frame does not run."""
         if type(frame) is Run:
             self._pass(frame, len(frame.code.steps), cause)
         for stage in frame.stages if type(frame) is Pipe else ():
@@ -157,12 +156,12 @@ class Shell:
                 evidence.record(code.whole.points & ~evidence.covered, cause)
 
     def abandon_all(self, why: str) -> None:
-        """Run nothing more of the script."""
+        """Stop the script, and record the rest of it as missed."""
         while self.frames:
             self.abandon(self.frames.pop(), Cause(why, known=False))
 
     def acting(self) -> Stage | None:
-        """The command that has to prove that it was modelled, if what runs now is its own work."""
+        """Return the command whose own implementation is running, if any. It must call `prove`."""
         for frame in reversed(self.frames):
             if type(frame) is Then and frame.name == "settle":
                 stage: Stage = frame.given[0]
@@ -172,14 +171,14 @@ class Shell:
         return None
 
     def prove(self) -> None:
-        """The command that acts now has been modelled."""
+        """Record that the current command was modelled."""
         stage = self.acting()
         if stage is not None:
             stage.proved = True
             self.evidence[stage.call.source].execute(stage.call.point)
 
     def location(self) -> Location:
-        """The file and line that run now."""
+        """Return the current file and line."""
         stage = self.acting()
         if stage is not None:
             found: Location = stage.call.location
@@ -190,7 +189,7 @@ class Shell:
     # --- the loop
 
     def _typed(self) -> str:
-        """The command or the call that runs now, as it was typed; empty: it is neither."""
+        """Return the source text of the current command or method call, or an empty string."""
         frame = next((frame for frame in reversed(self.frames) if type(frame) is Run or type(frame) is Pipe), None)
         if type(frame) is Pipe:
             return " | ".join(stage.call.text for stage in frame.stages if stage.call is not None)
@@ -198,11 +197,11 @@ class Shell:
         return str(step[-1]) if step[0] == "method" else ""
 
     def run_frame(self) -> Run:
-        """The code that runs now."""
+        """Return the current call frame."""
         return next(self._runs())
 
     def _runs(self) -> Iterator[Run]:
-        """From the top. A command takes an object where its pipeline stands, and not where that was written."""
+        """Yield call frames, innermost first. A command receives input in its pipeline's frame, not the writer's."""
         fed = None
         for frame in reversed(self.frames):
             if fed is not None:
@@ -213,7 +212,7 @@ class Shell:
                 fed = frame.to
 
     def _stages(self) -> Iterator[Stage]:
-        """The commands of all pipelines that run, the outermost first."""
+        """Yield the commands of all running pipelines, outermost first."""
         return (stage for frame in self.frames if type(frame) is Pipe for stage in frame.stages)
 
     def called(self, scope: Scope | None) -> Stage | None:
@@ -224,24 +223,23 @@ class Shell:
         return next((stage for stage in reversed(stages) if stage.scope is scope), None)
 
     def line(self) -> int:
-        """The line that runs now."""
+        """Return the current line number."""
         frame = next((frame for frame in reversed(self.frames) if type(frame) is Run), None)
         return 1 if frame is None else self._line_of(frame)
 
     def _line_of(self, frame: Run) -> int:
-        """The line that runs now of some code."""
         lines = frame.code.lines
         return lines[min(max(frame.at - 1, 0), len(lines) - 1)] if lines else 1
 
     @property
     def node(self) -> str | None:
-        """Where commands run now; None: where the script does."""
+        """The current remote node, or None if commands run on the script's own node."""
         frame = next(self._runs(), None)
         return None if frame is None else frame.node
 
     @property
     def process(self) -> Process:
-        """The PowerShell in which commands run now."""
+        """The process in which commands currently run."""
         frame = next(self._runs(), None)
         return self.processes[None] if frame is None else frame.process
 
@@ -252,14 +250,14 @@ class Shell:
 
     @property
     def strict(self) -> int:
-        """The version of `Set-StrictMode` that holds here; 0: none."""
+        """The `Set-StrictMode` version in effect, or 0."""
         holder = self.run_frame().scope.holder("*strict")
         return 0 if holder is None else int(holder.variables["*strict"])
 
     # --- output
 
     def write(self, items: list[Any], out: Any) -> None:
-        """Hand objects on, one after the other."""
+        """Send objects to an output target."""
         if items and type(items[0]) is Unknown:
             self._may_fail(items[0], out)
         if not items or out is None:
@@ -283,10 +281,10 @@ class Shell:
         if caught and (self.preference(stage.action) in ("stop", "1") or _STOPS.search(stage.call.text)):
             self.guess = f"{name} on {stage.call.location} does not fail"
 
-    # --- errors, and whatever else jumps out
+    # --- errors and unwinding
 
     def record(self, trouble: Trouble) -> Thing:
-        """The error as a script finds it in `$_` and `$Error`."""
+        """Build the ErrorRecord for `$_` and `$Error`, and add it to any `-ErrorVariable`."""
         thrown = Thing(
             trouble.kind, (("Message", trouble.text), ("InnerException", None), ("HResult", -2146233087)), None
         )
@@ -306,13 +304,13 @@ class Shell:
         return record
 
     def remember(self, record: Thing) -> None:
-        """Have an error in `$Error`."""
+        """Add an error to `$Error`."""
         if record not in self.errors[:1]:
             self.errors.insert(0, record)
             del self.errors[256:]
 
     def tell(self, record: Thing, action: str = "", *, shown: bool = False) -> None:
-        """The error is shown, if it has not been, and the script goes on."""
+        """Record an error and display it, unless it was already `shown`. The script continues."""
         self.well = False
         self.remember(record)
         if self.preference(action) in ("silentlycontinue", "ignore", "0"):
@@ -329,13 +327,13 @@ class Shell:
             self.frames.append(Then("nothing", [], Say(text, values.text_of(record), f"line {self.line()}", 1)))
 
     def preference(self, action: str = "") -> str:
-        """What happens with an error: `continue`, `stop`, `silentlycontinue` or `ignore`."""
+        """Return the effective error action: `continue`, `stop`, `silentlycontinue` or `ignore`."""
         if action:
             return action
         return values.text_of(self.variable("ErrorActionPreference") or "Continue").lower()
 
     def complain(self, trouble: Trouble, action: str, *, shown: bool = False) -> None:
-        """A cmdlet meets an error that does not end it; `shown`: it has been. Raises Left where it ends the script."""
+        """Report a cmdlet's non-terminating error, unless already `shown`. Raises Unwind if the action is Stop."""
         wanted = self.preference(action)
         self.fault()
         if not shown and (stage := self.acting()) is not None:
@@ -348,7 +346,7 @@ class Shell:
             self.tell(self.record(trouble), wanted, shown=shown)
 
     def complain_remote(self, record: Thing, action: str) -> None:
-        """A block on another machine has ended with an error, which the script goes on after, if it wants to."""
+        """Handle the error that ended a remote block, according to the error action."""
         self.fault()
         if action == "job":
             self.pass_over(self.line(), self._typed(), f"the job fails: {values.text_of(record)}")
@@ -358,26 +356,26 @@ class Shell:
             self.tell(record)
 
     def pass_over(self, line: int, text: str, why: str, location: Location | None = None) -> None:
-        """Say, once, that what stands on a line is not run, or not as it is meant."""
+        """Report, once, that a line is skipped or does not run as intended."""
         if (line, text) not in self.told:
             self.told = (*self.told, (line, text))
             self.frames.append(Then("nothing", [], PassOver(line, text, why, location)))
 
     def settled(self, unknown: Unknown) -> None:
-        """Something is decided by what may be one thing alone: a variable that was forgotten on the way to a node."""
+        """Report a decision that depends on a variable whose `$using:` prefix was forgotten."""
         space, _, name = unknown.about.partition(":")
         if space == "using":
             why = needs_edit(f"${name} is not set in the remote session on {self.here}", f"write $using:{name}")
             self.pass_over(self.line(), f"${name}", why)
 
     def fault(self, well: Any = False) -> None:
-        """The pipeline that runs has not done well; Unknown: nobody knows."""
+        """Mark the current pipeline as failed, or its success as Unknown."""
         pipe = next((frame for frame in reversed(self.frames) if type(frame) is Pipe), None)
         if pipe is not None:
             pipe.well = well
 
     def leave(self, signal: Signal) -> None:
-        """Jump out to where the signal is taken. Raises Over where it ends the script."""
+        """Unwind to the block that handles the signal. Raises ScriptExit if the script ends."""
         if type(signal[-1]) is not Cause:
             signal = (*signal, self._cause(signal))
         kind, line, last = signal[0], 1, 1
@@ -419,7 +417,7 @@ class Shell:
         raise Over(0, "" if kind == "return" else f"'{kind}' outside a loop ends the script on line {line}", line - 1)
 
     def _cause(self, signal: Signal) -> Cause:
-        """Why the statements that a jump leaves out do not run. It is known unless an error is involved."""
+        """Return why unwinding skips statements. The cause is known unless an error is involved."""
         kind, where = signal[0], self.location()
         if kind == "error":
             text = values.text_of(signal[1])
@@ -449,7 +447,7 @@ class Shell:
         return source.called and (outer is None or outer.code.whole.source is not source)
 
     def _leave_frame(self, frame: Run, signal: Signal) -> bool:
-        """Close what is open in a frame, up to what takes the signal; whether something does."""
+        """Close a frame's open blocks until one handles the signal. Return whether one did."""
         kind = signal[0]
         while frame.open:
             what, target, depth, outs, more = frame.open[-1]
@@ -477,7 +475,7 @@ class Shell:
         return False
 
     def _goes_on(self, signal: Signal) -> bool:
-        """Whether the next statement runs after this error: no `try` waits for it, and it does not end the script."""
+        """Return whether the next statement runs: no `try` would catch the error, and it does not end the script."""
         silenced = len(signal) > 4 and self.preference() in ("silentlycontinue", "ignore", "0")  # also for `throw`
         if (signal[2] and not silenced) or self.preference() in ("stop", "1"):
             return False
@@ -503,7 +501,7 @@ class Shell:
     # --- variables
 
     def variable(self, name: str, scope: Scope | None = None) -> Any:
-        """The value of `$name`; None where there is none."""
+        """Return the value of `$name`, or None if it is not set."""
         if scope is None:
             scope = next((frame.scope for frame in self._runs()), self.root)
         space, colon, plain = name.lower().partition(":")
@@ -545,7 +543,7 @@ class Shell:
         return Unknown(why, among=(None, Assumed(name, why)), about=f"env:{name}")
 
     def assign(self, name: str, value: Any, kind: str | None = None, scope: Scope | None = None) -> Any:
-        """`$name = value`; answers the value in the variable's type. Raises Trouble."""
+        """Execute `$name = value`. Return the value converted to the variable's type. Raises ScriptError."""
         scope, (space, colon, plain) = scope or self.run_frame().scope, name.lower().partition(":")
         if colon:
             if space == "env":
@@ -579,7 +577,7 @@ class Shell:
     # --- calls
 
     def call(self, code: Code, scope: Scope, out: Any) -> Run:
-        """Run a code in this scope; it is the frame on top from now on."""
+        """Push and return a frame that runs `code` in this scope."""
         if len(self.frames) > DEEPEST:
             text = "The script failed due to call depth overflow."
             raise Trouble("CallDepthOverflow", text, "System.Management.Automation.ScriptCallDepthException")
@@ -593,7 +591,7 @@ class Shell:
         return frame
 
     def _runs_for(self, stage: Stage, code: Code) -> None:
-        """A code begins that a command may have been waiting for."""
+        """Record the start of code that a command may have been waiting for."""
         left = tuple(one for one in stage.waiting if (one.whole.source, one.body) != (code.whole.source, code.body))
         stage.waiting = left
         if stage.where is not None and not left:
@@ -603,7 +601,7 @@ class Shell:
     def call_block(
         self, block: Block, item: Any, out: Any, arguments: list[Any] | None = None, *, own: bool = False
     ) -> None:
-        """Run a script block with `$_`; in the scope that runs now, or in its own."""
+        """Run a script block with `$_` set, in the current scope or in its own."""
         outer = self.run_frame().scope
         if own or block.code.parameters or block.code.named:
             scope = Scope(outer)
@@ -619,12 +617,12 @@ class Shell:
             outer.variables["_"] = item
 
     def say(self, text: str, output: str, status: int = 0) -> None:
-        """Something that whoever reads the run should see."""
+        """Add output to the run's transcript."""
         self.frames.append(Then("nothing", [], Say(text, output, f"line {self.line()}", status)))
 
 
 def _passed_on(outs: list[Any]) -> list[Any]:
-    """What a jump out of an assignment passes on of the output collected so far. `@( )` drops it (recorded)."""
+    """Return the collected output that a jump out of an assignment passes on. `@( )` drops it (recorded)."""
     return [item for out in takewhile(lambda out: type(out) is not Array, outs) for item in out]
 
 
@@ -635,7 +633,7 @@ def _is_reported(record: Any) -> bool:
 
 
 def _is_loop(opened: tuple[Any, ...], label: str | None) -> bool:
-    """Whether something that is open in a frame is a loop that `break` or `continue` with this label means."""
+    """Return whether an open block is a loop that `break` or `continue` with this label targets."""
     return bool(opened[0] == "loop" and label in (None, opened[4][0]))
 
 
@@ -646,9 +644,9 @@ def _mixed(name: str) -> Reason:
 
 
 def _mixes(root: Scope, name: str, *, is_global: bool) -> bool:
-    """Note that a variable is set; whether it has been both as the script's own and as a global one.
+    """Record an assignment. Return whether the variable has been set in both the script and the global scope.
 
-    They are two where the script is called by its name, and one where it is pasted or dot-sourced (about_Scopes).
+    Those are two variables if the script is called by name, and one if it is pasted or dot-sourced (about_Scopes).
     """
     mark, variables = f"*global {name}", root.variables
     if is_global:

@@ -1,9 +1,9 @@
-"""PowerShell's values, and how one type becomes another.
+"""PowerShell values and type conversion.
 
-An `int` is an Int32, a `float` a Double, a `str` a String; the other types of .NET are classes of their own, so that a
-value knows what it is. Arrays, tables and objects are shared by reference, as there.
+`int` is Int32, `float` is Double and `str` is String. Other .NET types have their own classes, so every value carries
+its type. Arrays, hashtables and objects are shared by reference, as in PowerShell.
 
-Sources:  about_Type_Conversion, about_Booleans, about_Numeric_Literals; MS-PSLS 6; recorded answers of the shell.
+Sources:  about_Type_Conversion, about_Booleans, about_Numeric_Literals; MS-PSLS 6; recorded PowerShell output.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from failsim.shells.powershell.runtime.enumerations import Member
 
 
 class Trouble(Exception):  # noqa: N818 - an error of the script, which it may catch
-    """The script meets an error: its id, what it says, and the type of its exception."""
+    """An error that the script can catch: its ID (`name`), message (`text`) and exception type (`kind`)."""
 
     def __init__(
         self, name: str, text: str, kind: str = "System.Management.Automation.RuntimeException", why: str = ""
@@ -80,13 +80,13 @@ WHOLE: dict[type, tuple[int, int]] = {
     Byte: (0, 255),
     SByte: (-128, 127),
 }
-"""The whole numbers, and what they hold."""
+"""The minimum and maximum of each integer type."""
 
 
 class Array(list[Any]):
-    """An array; `of` is the type of its elements as it is written in brackets.
+    """A fixed-size array. `of` is the element type as written in brackets.
 
-    `gaps`: where an empty pipeline stood when it was made: `$null` there is not handed on.
+    `gaps`: the indexes filled by an empty pipeline. A `$null` there is not sent down a pipeline.
     """
 
     __slots__ = ("gaps", "of")
@@ -114,10 +114,10 @@ KEYS = "KeyCollection"
 
 
 class Table:
-    """A hashtable. `ordered` is what `[ordered]` makes; `cased`: its keys are case-sensitive, as with New-Object.
+    """A hashtable. `ordered`: created by `[ordered]`. `cased`: keys are case-sensitive, as with New-Object.
 
-    `generic`: it is a Dictionary of .NET. `unknown`: it was given an unknown key, so any entry may have changed.
-    `views`: its `Keys` and `Values`, once they are asked for; they follow every change.
+    `generic`: a .NET Dictionary. `unknown`: an unknown key was used, so any entry may have changed.
+    `views`: live views of `Keys` and `Values`, created on first use.
     """
 
     __slots__ = ("cased", "generic", "items", "ordered", "unknown", "views")
@@ -170,7 +170,7 @@ class Table:
         self._changed()
 
     def pairs(self) -> Iterator[tuple[Any, Any]]:
-        """Its keys and values. Raises Unclear."""
+        """Return the keys and values. Raises UnknownValueError."""
         if self.unknown is not None:
             raise Unclear(self.unknown)
         return ((key, plain(value)) for key, value in self.items.values())
@@ -188,9 +188,9 @@ class Table:
 
 
 class Thing:
-    """An object with properties. `kind`: its type; `text`: what it says as a text, where that is no property.
+    """An object with properties. `kind`: its type name. `text`: its string form, if it has one.
 
-    A member whose name starts with `*` is the interpreter's own.
+    Members whose names start with `*` are internal to the interpreter.
     """
 
     __slots__ = ("kind", "members", "text")
@@ -221,7 +221,7 @@ class Thing:
 
 
 OPAQUE = "*opaque"
-"""The member of an object whose state is not modelled (see `opaque`): its harmless methods, or `*` for all."""
+"""The member that marks an unmodelled object (see `opaque_types`). It lists harmless methods, or `*` for all."""
 CUSTOM = "System.Management.Automation.PSCustomObject"
 CMDLET = "System.Management.Automation.PSScriptCmdlet"
 
@@ -236,7 +236,7 @@ class Kind:
 
 
 class Date:
-    """A moment: microseconds since the run began (in a check that is no number), and what that was on the calendar."""
+    """A DateTime, in microseconds since the start of the run. In a check, `at` may be symbolic."""
 
     __slots__ = ("at",)
 
@@ -254,7 +254,7 @@ class Span:
 
 
 class Block:
-    """A script block. `code` is what it runs, `text` what stands in its braces."""
+    """A script block: its compiled `code` and the source `text` between its braces."""
 
     __slots__ = ("code", "text")
 
@@ -264,7 +264,7 @@ class Block:
 
 
 class Reference:
-    """`[ref]$x`: the variable of this name among these."""
+    """`[ref]$x`: a reference to the variable `name` in `variables`."""
 
     __slots__ = ("name", "variables")
 
@@ -273,13 +273,13 @@ class Reference:
 
 
 class Dashed(str):
-    """`-Name` among the `$args` of a function: splatted, it is a parameter again."""
+    """A `-Name` in a function's `$args`. Splatting turns it back into a parameter."""
 
     __slots__ = ()
 
 
 class Switch:
-    """A switch that is given or not."""
+    """The value of a switch parameter."""
 
     __slots__ = ("on",)
 
@@ -288,10 +288,10 @@ class Switch:
 
 
 class Unknown:
-    """What nobody knows here, and all that is made of it. `why`: what depends on it, ends in this.
+    """A value that the simulator cannot know, or one derived from it. `why` is the reason to report.
 
-    `begins`: how it begins, as far as that is known, where it is a text. `among`: all that it can be, where that is
-    known, and first what it is by the scenario alone. `about`: the key whose presence is in question.
+    `begins`: the known prefix of a string. `among`: all possible values, if known, starting with the one that the
+    scenario alone implies. `about`: the key whose existence is in question.
     """
 
     __slots__ = ("about", "among", "begins", "why")
@@ -304,10 +304,10 @@ class Unknown:
 
 
 class Assumed(str):
-    """A text that is another one in reality, such as a date or who runs the script: it serves as any, but what it says
-    is not known. `why`: what depends on it, ends in this.
+    """A placeholder for a string that differs on a real server, such as a date or the user name.
 
-    `marks`: it only marks what it stands in, as a date does a line of a log, which says something by itself.
+    It works like any string, but its content is unknown. `why` is the reason to report.
+    `marks`: it only labels text that is meaningful without it, like the timestamp of a log line.
     """
 
     why: str
@@ -324,15 +324,15 @@ class Assumed(str):
 
 
 def supposed(made: Any, assumed: Assumed) -> Any:
-    """What was made of a text that is another one in reality."""
+    """Mark a result that was derived from an Assumed string as Assumed too."""
     if isinstance(made, list):
         return Array((supposed(each, assumed) for each in made), getattr(made, "of", "object"))
     stays = type(made) is str and made and (not assumed.marks or made in assumed)
     return Assumed(made, assumed.why, assumed.marks) if stays else made
 
 
-class Unclear(Exception):  # noqa: N818 - no error of the script's
-    """Something would have to know an `Unknown` to go on."""
+class Unclear(Exception):  # noqa: N818 - not an error in the script
+    """Evaluation needs the actual value of an `Unknown`."""
 
     def __init__(self, value: Unknown) -> None:
         self.value = value
@@ -345,7 +345,7 @@ def not_modelled(what: str) -> Unclear:
 
 
 class Nothing:
-    """What a command without output comes to: `$null`, but a pipeline hands nothing on of it."""
+    """The result of a command without output (AutomationNull): `$null`, but not sent down a pipeline."""
 
     __slots__ = ()
 
@@ -362,7 +362,7 @@ def plain(value: Any) -> Any:
 
 
 def folded(key: Any) -> Any:
-    """A key as a table finds it."""
+    """Normalize a key for hashtable lookup."""
     if isinstance(key, str):
         return ("char", str(key)) if isinstance(key, Char) else key.lower()
     if isinstance(key, bool | int | float | Decimal) or key is None:
@@ -375,20 +375,20 @@ def is_list(value: Any) -> bool:
 
 
 def each(value: Any) -> list[Any]:
-    """What a pipeline hands on, one by one."""
+    """Return the objects that a pipeline enumerates from a value."""
     if isinstance(value, list):
         return list(value)
     return [] if value is NOTHING else [value]
 
 
 def handed_on(value: Any) -> list[Any]:
-    """The same without the gaps of an array."""
+    """Like `unroll`, but omit the gaps of an array."""
     gaps = value.gaps if isinstance(value, Array) else ()
     return [item for at, item in enumerate(value) if item is not None or at not in gaps] if gaps else each(value)
 
 
 def collected(items: list[Any]) -> Any:
-    """What a pipeline comes to as one value: with something that is not known in it, nobody knows even how many."""
+    """Combine pipeline output into one value. If any item is unknown, so is the result, even its count."""
     if not items:
         return NOTHING
     unknown = next((item for item in items if type(item) is Unknown), None)
@@ -422,7 +422,7 @@ ALIASES = {
 
 
 def type_name(value: Any) -> str:
-    """The name that `.GetType().Name` has."""
+    """Return `.GetType().Name`."""
     if isinstance(value, Array):
         return f"{short(value.of)}[]"
     if isinstance(value, Growing) and value.of:
@@ -435,7 +435,7 @@ def type_name(value: Any) -> str:
 
 
 def full_name(value: Any) -> str:
-    """The name with its namespace."""
+    """Return `.GetType().FullName`."""
     if isinstance(value, Thing):
         return value.kind
     if isinstance(value, Member):
@@ -450,7 +450,7 @@ def full_name(value: Any) -> str:
 
 
 def short(name: str) -> str:
-    """The last part of a type that is written in brackets."""
+    """Return a type name without its namespace."""
     if name.endswith("[]"):
         return f"{short(name[:-2])}[]"
     return ALIASES.get(name.lower(), name).rpartition(".")[2]
@@ -460,7 +460,7 @@ def short(name: str) -> str:
 
 
 def text_of(value: Any, joint: str = " ") -> str:
-    """The value as a text, as in `"$value"`."""
+    """Convert a value to a string, as `"$value"` does."""
     match value:
         case None | Nothing():
             return ""
@@ -507,7 +507,7 @@ def thing_text(value: Thing) -> str:
 
 
 def within(value: Any) -> str:
-    """What a property says within the text of its object."""
+    """Return the string form of a value that is nested in an object or array."""
     if isinstance(value, Thing) and value.kind == CUSTOM:
         return ""
     return full_name(value) if isinstance(value, list) else text_of(value)
@@ -548,14 +548,14 @@ def real_text(value: float) -> str:
 
 
 def truth(value: Any) -> bool:
-    """Whether a condition holds with this value (about_Booleans)."""
+    """Convert a value to a Boolean (about_Booleans)."""
     match value:
         case None:
             return False
         case Char():
             return value != "\0"
         case Member():
-            if not value.number:  # no document says it
+            if not value.number:  # undocumented
                 raise Unclear(
                     Unknown(f"depends on whether the enum value {value} (0) counts as true, which is undocumented")
                 )
@@ -579,7 +579,7 @@ _REAL = re.compile(r"\s*[-+]?(?:\d[\d,]*\.?\d*|\.\d+)(?:e[-+]?\d+)?\s*", re.IGNO
 
 
 def number_of_text(text: str) -> int | float | None:
-    """The number that a text is; None: it is none. An empty one is 0."""
+    """Parse a number, or return None. An empty string is 0."""
     if not text.strip():
         return 0 if not text else None
     found = _HEX.fullmatch(text)
@@ -597,7 +597,7 @@ def number_of_text(text: str) -> int | float | None:
 
 
 def sized(number: int) -> int | float:
-    """A whole number in the first type that holds it."""
+    """Return an integer as the first of Int32, Int64 and Double that can represent it."""
     if -(2**31) <= number < 2**31:
         return number
     if -(2**63) <= number < 2**63:
@@ -606,7 +606,7 @@ def sized(number: int) -> int | float:
 
 
 def as_number(value: Any, wanted: str = "System.Int32") -> Any:
-    """The operand of a calculation. Raises Trouble."""
+    """Convert an arithmetic operand to a number. Raises ScriptError."""
     match value:
         case None:
             return 0
@@ -633,7 +633,7 @@ def as_number(value: Any, wanted: str = "System.Int32") -> Any:
 
 
 def cannot_convert(value: Any, wanted: str) -> Trouble:
-    """The error of a conversion from this value."""
+    """Return the error for a failed conversion."""
     name = "InvalidCastFromStringToInteger" if isinstance(value, str) else "ConvertToFinalInvalidCastException"
     if isinstance(value, str) and wanted in ("System.Double", "System.Single"):
         name = "InvalidCastFromStringToDoubleOrSingle"
@@ -643,12 +643,12 @@ def cannot_convert(value: Any, wanted: str) -> Trouble:
 
 
 def rounded(number: float | Decimal) -> int:
-    """The whole number next to it; a half goes to the even one."""
+    """Round to the nearest integer, with ties to even."""
     return round(number)
 
 
 def to_whole(value: Any, kind: type, name: str) -> int:
-    """A value as a whole number of this type. Raises Trouble."""
+    """Convert a value to the given integer type. Raises ScriptError."""
     number = as_number(value, name)
     if number is None:
         if isinstance(value, list) and len(value) == 1:
@@ -770,7 +770,7 @@ def convert(name: str, value: Any) -> Any:
             return Span(int(as_number(value) or 0) * (864_000_000_000 if isinstance(value, str) else 1) // 10)
         case "system.type":
             if "." in text_of(value) and not text_of(value).lower().startswith(("system.", "microsoft.")):
-                raise cannot_convert(value, full)  # one that only Add-Type brings
+                raise cannot_convert(value, full)  # a type that requires Add-Type
             return value if isinstance(value, Kind) else Kind(text_of(value))
         case "system.ref":
             return value if isinstance(value, Reference) else Reference({"": value}, "")
@@ -847,7 +847,7 @@ def is_of(value: Any, name: str) -> bool:
 
 
 def shown(value: Any) -> str:
-    """Any value as a text, for comparing two runs; `?` if it is not known."""
+    """Return any value as a string for comparing two runs, or `?` if it is unknown."""
     try:
         return "?" if type(value) is Unknown else text_of(value)
     except (Unclear, Trouble):
