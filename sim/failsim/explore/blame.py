@@ -16,7 +16,6 @@ Units:   microseconds of simulated time.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from itertools import islice
 from typing import Any
 
@@ -24,19 +23,12 @@ import msgspec
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
-from failsim.cluster.generation import SECOND
-from failsim.cluster.profile import Window
 from failsim.explore.repair.counterfactual import Case, Change, Repeated, Verified
+from failsim.explore.repair.scenario_candidates import changes, nearest, sentence
 from failsim.explore.repair.trial import baseline
-from failsim.history import events
 from failsim.history.fates import Fate
-from failsim.judge.advice import GONE, needs_failed
-from failsim.judge.cluster_commands import Tool
-from failsim.judge.machine_keys import is_machine_wide
-from failsim.judge.verdict import Verdict
-from failsim.judge.wording import clock
-from failsim.judge.write_record import ONLINE
-from failsim.scenario.model import At, Do, Scenario
+from failsim.judge.advice import GONE
+from failsim.scenario.model import Scenario
 
 AT_MOST = 600
 """So many runs are made for one write; a change that is not among them is not found."""
@@ -46,9 +38,6 @@ SCHEDULES = 1_000
 
 FEW = 50
 """A border is sought in all schedules where there are no more than that."""
-
-NEAR = 20
-"""So many of the nearest times are tried together with commands, and twice as many on another node."""
 
 PATIENCE = 12
 """So many changes that hold in this run are followed through its other schedules, before the smallest is taken."""
@@ -177,176 +166,3 @@ def _cure(case: Case, change: Change, costs: tuple[str, ...], schedules: int) ->
         runs=case.runs,
         verified=verified,
     )
-
-
-def nearest(case: Case, change: Change, costs: tuple[str, ...], schedules: int = 0) -> Change:
-    """The change at the time nearest to the step's own at which it still keeps the writes, to the microsecond.
-
-    In this run; where `schedules` is given, in so many of them as well.
-    """
-    assert change.at is not None
-    bad, good = case.when, change.at
-    while abs(good - bad) > 1:
-        middle = replace(change, at=(good + bad) // 2)
-        came = case.came(middle)
-        held = came is not None and came.fate is Fate.KEPT and came.costs == costs
-        if held and (not schedules or case.verified(middle, schedules).everywhere):
-            good = (good + bad) // 2
-        else:
-            bad = (good + bad) // 2
-    return replace(change, at=good)
-
-
-# --- what is tried ----------------------------------------------------------------------------------------------
-
-
-def changes(case: Case) -> Iterator[Change]:
-    """Every change that is tried, the smallest first."""
-    nodes, times = other_nodes(case), other_times(case)
-    around = [change for change in commands_around(case) if change.size]
-    yield from nodes
-    yield from times
-    yield from (each for each in around if each.size == 1)
-    yield from (replace(each, node=node.node) for node in nodes for each in times[: 2 * NEAR])
-    yield from (each for each in around if each.size > 1)
-    yield from (each for node in nodes for each in commands_around(case, node.node) if each != node)
-    yield from settings(case)
-    yield from commands_later(case)
-
-
-def other_nodes(case: Case) -> list[Change]:
-    """The nodes where the step might have been taken instead; none for what an application does."""
-    act = case.step.act
-    if not isinstance(act, Do) or any(_machine(each.request) for each in act.commands):
-        return []
-    return [Change(node=node) for node in case.run.scenario.cluster.nodes if node != case.lost[0].node]
-
-
-def other_times(case: Case) -> list[Change]:
-    """One time in each interval between two instants at which something happened, the nearest interval first."""
-    happened = {event.at for event in case.verdict.history} | set(_borders(case.run.open))
-    instants = sorted({0, *happened} - {case.when})
-    found = []
-    for low, high in zip(instants, [*instants[1:], instants[-1] + 2 * SECOND], strict=True):
-        inset = min(SECOND, (high - low) // 2)
-        if high <= case.when:
-            found.append((case.when - high, high - inset))
-        elif low > case.when:
-            found.append((low - case.when, low + inset))
-    return [Change(at=at) for _, at in sorted(found) if at >= 0]
-
-
-def _borders(scenario: Scenario) -> Iterator[int]:
-    """Where the windows of its steps begin and end: beyond them, something is over in every schedule."""
-    for step in scenario.steps:
-        if isinstance(step.when, At) and isinstance(step.when.time, Window):
-            yield from (step.when.time.low, step.when.time.high)
-
-
-def commands_around(case: Case, node: str | None = None) -> Iterator[Change]:
-    """Commands before and after the step, when it is taken on a node (None: where it was), the fewest first.
-
-    They are those that bring its resources online there, make them save, or make their checkpoints anew; for what is in
-    the cluster database, those that make a node save it.
-    """
-    found = [Change(node=node, before=before, after=after) for before, after in _around(case, node)]
-    yield from sorted(dict.fromkeys(found), key=lambda change: change.size)
-
-
-def _around(case: Case, node: str | None) -> Iterator[tuple[tuple[str, ...], tuple[str, ...]]]:
-    reading = case.verdict.reading
-    index, event = reading.writes[case.lost[0].id]
-    where = str(node or event.node)
-    tool = Tool(reading.begin.profile)
-    start = (tool.start(where),) if reading.nodes[where].at(index) == "Down" else ()
-    if reading.in_database(event.key):
-        yield from (((), (tool.stop(each), tool.start(each))) for each in dict.fromkeys((where, *reading.begin.nodes)))
-    for resource, key in dict.fromkeys((span.resource, span.key) for span in reading.covering(event.key)):
-        if resource not in reading.resources or resource in reading.deleted:
-            continue
-        online, offline = tool.online(resource), tool.offline(resource)
-        remove, add = tool.remove(resource, key), tool.add(resource, key)
-        group = reading.resources[resource].group
-        move = () if reading.host_at(resource, index) == where else (tool.move(group, where),)
-        bring = () if reading.state_at(resource, index) == ONLINE else (online,)
-        befores = dict.fromkeys(((), bring, move, (*move, *bring), start, (*start, online) if start else ()))
-        for before in () if needs_failed(reading, resource, index) else befores:
-            yield from ((before, after) for after in ((), (offline,), (offline, online)))
-        if not is_machine_wide(key):
-            yield from (((), (add,)), ((remove,), (add,)), ((), (remove, add)))
-
-
-def commands_later(case: Case) -> Iterator[Change]:
-    """Commands around the step, and that at another time: the last resort, where each alone does not help."""
-    nodes = (None, *(change.node for change in other_nodes(case)))
-    around = [change for node in nodes for change in commands_around(case, node) if change.before or change.after]
-    short = [change for change in around if len(change.before) + len(change.after) <= 2]
-    yield from (replace(each, at=time.at) for time in other_times(case)[:NEAR] for each in short)
-
-
-def settings(case: Case) -> Iterator[Change]:
-    """Another product: an engine that saves when this one does not, or a restore that keeps what is local."""
-    obliged = case.run.scenario.cluster.obligations
-    for switch in ("saves_on_change", "saves_on_offline", "saves_on_failure"):
-        if not getattr(obliged, switch):
-            yield Change(engine=(switch,))
-    yield Change(policy=Policy.MERGE)
-
-
-def _machine(request: Any) -> bool:
-    """Whether the command names a machine by itself."""
-    target = getattr(request, "target", None)
-    return getattr(target, "node", None) is not None
-
-
-# --- what is said -----------------------------------------------------------------------------------------------
-
-
-def sentence(case: Case, change: Change, costs: tuple[str, ...]) -> str:
-    """The change in words, which go on from 'would have been kept'."""
-    said = []
-    if change.node is not None:
-        said.append(f"if made on {change.node} instead of {case.lost[0].node}")
-    if change.at is not None:
-        shift = change.at - case.when
-        said.append(
-            f"if made {clock(abs(shift))} {'later' if shift > 0 else 'earlier'}, "
-            f"at {clock(change.at)} instead of {clock(case.when)}{_border(case.verdict, change.at, shift > 0)}"
-        )
-    if change.before:
-        said.append(f"if preceded by {_quoted(change.before)}")
-    if change.after:
-        said.append(f"if followed by {_quoted(change.after)}")
-    if change.before or change.after:
-        said[-1] += f" {Tool(case.verdict.begin.profile).shell.phrase}"
-    if change.engine:
-        said.append(f"with the engine setting '{change.engine[0]}: true'")
-    if change.policy is not None:
-        said.append(f"with the {change.policy} policy")
-    return " and ".join(said) + (f", but this breaks {_quoted(costs)}" if costs else "")
-
-
-def _border(verdict: Verdict, at: int, later: bool) -> str:
-    """What happens at the border, which is why it matters."""
-    near = (event for event in verdict.history if event.at in ((at - 1, at) if later else (at, at + 1)))
-    told = [words for event in near if (words := _happening(event)) is not None]
-    return f" ({'after' if later else 'before'} {told[-1 if later else 0]})" if told else ""
-
-
-def _happening(event: events.AnyEvent) -> str | None:
-    match event:
-        case events.ResourceState(resource=resource, state=state, node=node):
-            return f"{resource} is {state} on {node}"
-        case events.NodeState(state=state, node=node):
-            return f"{node} is {state}"
-        case events.Saved(resource=resource):
-            return f"the checkpoint of {resource} is saved"
-        case events.Restored(resource=resource, node=node):
-            return f"the checkpoint of {resource} is restored on {node}"
-        case events.Fault(fault=fault):
-            return f"the {fault} fault"
-    return None
-
-
-def _quoted(lines: tuple[str, ...]) -> str:
-    return " and ".join(f"'{line}'" for line in lines)

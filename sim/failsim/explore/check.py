@@ -18,24 +18,22 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import Pinned, quiet
-from failsim.driver.handlers.faults import parameters
 from failsim.driver.run import RunError
 from failsim.explore.checker.assumptions import Belied, hopes_for
 from failsim.explore.checker.search import AT_MOST, INTERRUPTED, USUAL, Progress, Reduction, left_over, uncollected
 from failsim.explore.checker.shortest import shortest
-from failsim.explore.checker.strategy import News, Part, Runs, Work, explore, explore_together, take_sole
+from failsim.explore.checker.strategy import News, Part, Runs, Work, bounds, explore, explore_together, take_sole
 from failsim.explore.checker.tally import Found, Tally
 from failsim.explore.runs import open_bounds
 from failsim.explore.runs.accounts import as_json, distinct, not_run
 from failsim.explore.runs.deviations import told
-from failsim.explore.runs.open_bounds import is_open, windows
+from failsim.explore.runs.open_bounds import is_open
 from failsim.explore.runs.outcome import Outcome
-from failsim.explore.runs.pinned_scenario import pinned
 from failsim.explore.runs.rerun import token
 from failsim.history.account import Entry
 from failsim.history.fates import Fate
 from failsim.judge.result import decide
-from failsim.scenario.model import Do, May, Scenario
+from failsim.scenario.model import Scenario
 from failsim.simulated.run import begun
 
 ALONE = 500
@@ -324,32 +322,3 @@ def refuse_pins(work: Work) -> None:
 def _slow(name: str, low: int, high: int) -> int:
     """Every step as late as possible, and else the quiet option."""
     return high if name.startswith("step/") else low
-
-
-def bounds(work: Work, at_most: int) -> dict[str, Any]:
-    """Within what every schedule was explored, in seconds. `choices`: what the scenario pins of it, as it says it."""
-    scenario = work.scenario
-    until = scenario.until if work.until is None else work.until
-    return {
-        "at_most": at_most,
-        "until": None if until is None else until / 1_000_000,
-        "policy": str(work.policy or scenario.cluster.policy),
-        "windows": {name: [span.low / 1_000_000, span.high / 1_000_000] for name, span in windows(scenario)},
-        "may": [_stated(may) for may in scenario.may],
-        "choices": pinned(scenario.choices).get("choices", {}),
-    }
-
-
-def _stated(may: May) -> dict[str, Any]:
-    """An entry of `may:` among the bounds. `do`: the command, where it is one."""
-    act = may.act
-    if isinstance(act, Do):
-        typed = {"do": "; ".join(each.text for each in act.commands)}
-        return {"fault": None, "node": act.node, "resource": None, "at_most": may.at_most, "parameters": {}, **typed}
-    return {
-        "fault": str(act.kind),
-        "node": act.node,
-        "resource": act.resource,
-        "at_most": may.at_most,
-        "parameters": {name: each for name, each in parameters(act).items() if name != "resource"},
-    }

@@ -9,22 +9,26 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from itertools import islice
+from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import Pinned, Source, quiet
+from failsim.driver.handlers.faults import parameters
 from failsim.explore.checker.assumptions import Hope
 from failsim.explore.checker.fingerprint import Fingerprint
 from failsim.explore.checker.search import ALL, USUAL, Leaf, Progress, Reduction, Search, uncollected
 from failsim.explore.checker.state_merging import START, Aspect, Joined, aspects
 from failsim.explore.checker.tally import Found, Tally, Witness
 from failsim.explore.runs.executors import processes
+from failsim.explore.runs.open_bounds import windows
 from failsim.explore.runs.outcome import Outcome, outcome
+from failsim.explore.runs.pinned_scenario import pinned
 from failsim.explore.runs.rerun import Told, tell
 from failsim.judge.verdict import Verdict
-from failsim.scenario.model import Scenario
+from failsim.scenario.model import Do, May, Scenario
 
 MANY = 80
 """Where so many ways are known, it is first found out what they all can come to."""
@@ -262,3 +266,32 @@ def explore_together(
                     part.reasons[reason] = part.reasons.get(reason, 0) + times
             if progress is not None:
                 progress(part.tally.schedules, len(part.beyond))
+
+
+def bounds(work: Work, at_most: int) -> dict[str, Any]:
+    """Within what every schedule was explored, in seconds. `choices`: what the scenario pins of it, as it says it."""
+    scenario = work.scenario
+    until = scenario.until if work.until is None else work.until
+    return {
+        "at_most": at_most,
+        "until": None if until is None else until / 1_000_000,
+        "policy": str(work.policy or scenario.cluster.policy),
+        "windows": {name: [span.low / 1_000_000, span.high / 1_000_000] for name, span in windows(scenario)},
+        "may": [_stated(may) for may in scenario.may],
+        "choices": pinned(scenario.choices).get("choices", {}),
+    }
+
+
+def _stated(may: May) -> dict[str, Any]:
+    """An entry of `may:` among the bounds. `do`: the command, where it is one."""
+    act = may.act
+    if isinstance(act, Do):
+        typed = {"do": "; ".join(each.text for each in act.commands)}
+        return {"fault": None, "node": act.node, "resource": None, "at_most": may.at_most, "parameters": {}, **typed}
+    return {
+        "fault": str(act.kind),
+        "node": act.node,
+        "resource": act.resource,
+        "at_most": may.at_most,
+        "parameters": {name: each for name, each in parameters(act).items() if name != "resource"},
+    }

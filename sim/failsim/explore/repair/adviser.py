@@ -21,7 +21,10 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.commands.arguments import CommandError
 from failsim.commands.requests import RegistryRequest
-from failsim.explore.blame import (
+from failsim.explore.checker.strategy import Work, bounds
+from failsim.explore.repair.counterfactual import Came, Case, Change, Repeated, step_of
+from failsim.explore.repair.reordering import edit_before_the_stop
+from failsim.explore.repair.scenario_candidates import (
     NEAR,
     commands_around,
     commands_later,
@@ -31,10 +34,6 @@ from failsim.explore.blame import (
     sentence,
     settings,
 )
-from failsim.explore.check import bounds
-from failsim.explore.checker.strategy import Work
-from failsim.explore.repair.counterfactual import Came, Case, Change, Repeated, step_of
-from failsim.explore.repair.reordering import edit_before_the_stop
 from failsim.explore.repair.trial import place as place_of
 from failsim.history.fates import Fate
 from failsim.judge.advice import GONE, SAMPLES, Advice, Rules
