@@ -1,1 +1,1 @@
-"""What a ticket, a wiki page or an article has somebody do: the commands in English prose."""
+"""Rule-based parser that extracts commands from English prose: tickets, wiki pages and articles."""

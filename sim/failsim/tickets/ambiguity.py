@@ -1,11 +1,11 @@
-"""Holds what was made of a ticket against the rest of its words: may an edit be typed elsewhere, or at another time?
+"""Ambiguity check: find edits that may run on another node, or at another time, than the parser concluded.
 
-The reader knows many ways to say where and when, and people have more. So this asks the other way round: each mention
-of another node, and of an earlier time, needs an explanation, and what has none takes the tick away.
+No grammar covers every way to say where and when. So each mention of another node or of an earlier time must be
+explained, and an unexplained one makes the result inconclusive.
 
-Explained: a node to which a role goes, on which something else is typed, or of which the cluster is asked; a list of
-           all nodes; remarks, what a terminal shows, and plans for a failure.
-Limit:     a text that means another node without a name or a usual word for it ("the one in York").
+Explained: a node that receives a role, runs another command, or appears in a cluster query; a list of all nodes;
+           comments, terminal output and contingency plans.
+Limit:     misses a node that is mentioned by neither its name nor a common term ("the one in York").
 """
 
 from __future__ import annotations
@@ -32,24 +32,24 @@ _ANOTHER = re.compile(
     rf"|{_MACHINE}\s+(?:two|2|B)|respectively|(?:except|but|bar)\s+the\s+(?:one|active|own\w+))\b",
     re.IGNORECASE,
 )
-"""What a node is called that does not host the role."""
+"""Terms for a passive node: `standby`, `the other server`."""
 
 _NOT = r"\b(?:except|excluding|but|other than|apart from|not|never|avoid|off)\s+(?:(?:on|for|use|touch)\s+)?"
 _SPARED = (
     r"\b(?:nothing|no\s+(?:action|change|edit|work))(?:\s+(?:is|to|be|do|done|needs?|needed|required))*"
     r"\s+on\s+(?:the\s+)?"
 )
-"""What stands before a node on which nothing is typed."""
+"""The text before a node that runs nothing: `no action needed on`."""
 
 _ABOVE = re.compile(
     r"\b(?:above|previous|preceding|(?<=\w\s)steps?\s+\d|all\s+(?:of\s+)?(?:th\w+\s+)?(?:steps|commands)"
     r"|(?:r[au]n|do|did|typed?)\s+(?:it|that)|the\s+(?:edit|change))\b",
     re.IGNORECASE,
 )
-"""With these a line speaks of what stands above it, whatever follows."""
+"""A reference to earlier steps: `the previous command`, `step 3`."""
 
 _BEHIND = re.compile(r"\s(?:#|&\s*(?:rem\b|::)).*", re.IGNORECASE)
-"""A remark behind a command."""
+"""A trailing comment."""
 
 _EARLIER = re.compile(
     r"\b(?:before(?:hand|\s+(?:that|this|all|any\w*|step|it|the\s+(?:above|edit|change))|\W*\Z)|earlier|previously|prior"
@@ -62,7 +62,7 @@ _WITHIN = re.compile(
     r"|insert\w*|appendix|annex|(?:before|after)\s+step)\b",
     re.IGNORECASE,
 )
-"""What may put an edit between a stop and a start."""
+"""Words that may place an edit between a stop and a start."""
 
 _DAYS = ("mon", "tues", "wednes", "thurs", "fri", "satur", "sun")
 _DAY = re.compile(rf"\b({'|'.join(_DAYS)})day\b", re.IGNORECASE)
@@ -79,15 +79,15 @@ _BACKWARDS = re.compile(
 
 
 def doubted(reading: Reading, page: Page, names: Names, node: str) -> list[Instruction | Left]:
-    """All that was found, and at its end what is in doubt. `node`: where that is typed of which nothing is said."""
+    """Return the parsed steps, followed by the ambiguities. `node` is the default node for commands."""
     doubts = _Doubts(reading, page, names)
     return [*reading.steps, *doubts.of_nodes(node), *doubts.of_order(), *doubts.of_labels()]
 
 
 class _Doubts:
-    """`said`: what each line has besides its commands, from 1; `typed`: the commands, in their order.
+    """Checker for one ticket. `said`: the prose of each line (1-based). `typed`: the commands, in order.
 
-    `lines` have a command, `edits` an edit, `acts` a stop, a start or a move; `told` are named as not run already.
+    Line numbers: `lines` have a command, `edits` an edit, `acts` a stop, start or move; `told` are already reported.
     """
 
     def __init__(self, reading: Reading, page: Page, names: Names) -> None:
@@ -95,7 +95,7 @@ class _Doubts:
         found, self.apart, self.talk = reading.steps, reading.apart, {each.line for each in reading.talk}
         self.typed = [each for each in found if isinstance(each, Instruction) and not REMARK.match(each.text)]
         self.told = {each.line for each in found if not isinstance(each, Instruction | Claim)}
-        # `Passive node: DB2` may head what is typed there, so it explains nothing.
+        # `Passive node: DB2` may be a heading for commands on DB2, so it explains nothing.
         self.claims = [each for each in found if isinstance(each, Claim) and not (each.denied and ":" in each.text)]
         self.claims += [claim for each in found for claim in each.given]
         self.said = {line: "" if line in self.apart else text for line, text in enumerate(page.lines, 1)}
@@ -108,7 +108,7 @@ class _Doubts:
         self.acts = sorted({each.line for each in self.typed if done(each.text)} - set(self.edits))
 
     def of_nodes(self, node: str) -> Iterator[Left]:
-        """The edits that may be typed elsewhere. `node`: where that is typed of which the text does not say it."""
+        """Yield the edits that may run on another node. `node` is the default node."""
         edits = [each for each in self.typed if EDITS.match(each.text) and each.line not in self.told]
         places: dict[int, set[str]] = {}
         for each in edits:
@@ -125,9 +125,9 @@ class _Doubts:
                 yield Left(edit.line, edit.text.strip(), f"{why}; if it does, {cure}")
 
     def _near(self, edit: Instruction, there: str) -> Collection[int]:
-        """The lines that may take back where an edit is typed: those from where that is said to the next command.
+        """Return the lines that may override an edit's node: from where it is named to the next command.
 
-        Also those behind the last command, if none is typed elsewhere.
+        Lines after the last command count too, unless a later command runs on another node.
         """
         if any(each.node == there for each in edit.given):
             return ()  # `if the role is on DB1, run this there`
@@ -140,7 +140,7 @@ class _Doubts:
         return near - self.apart
 
     def _others(self, there: str) -> Iterator[tuple[int, str]]:
-        """The lines that speak of another node than this one without an explanation, and their word for it."""
+        """Yield (line, word) for each unexplained mention of a node other than `there`."""
         nodes = self.names.nodes
         if there not in nodes and not there.startswith(OWNER):
             return
@@ -165,7 +165,7 @@ class _Doubts:
                 yield line, backed_out[0]
 
     def _next(self, line: int) -> list[Instruction]:
-        """The commands of a line, or else the next ones, unless it speaks of those above."""
+        """Return the commands on a line, or else the next ones, unless the line refers to earlier steps."""
         at = bisect_left(self.lines, line)
         first = self.lines[at] if at < len(self.lines) else 0
         looks_back = first != line and _ABOVE.search(self.said[line]) and not self._heads(line)
@@ -177,7 +177,7 @@ class _Doubts:
         return text.rstrip("* ").endswith(":") or REMARK.match(text) is not None or self.page.is_heading(line - 1)
 
     def _own(self, line: int) -> list[str]:
-        """The commands of which a line speaks: those in it, or those that it announces."""
+        """Return the commands that a line contains or announces."""
         announces = self._heads(line) or _INTERRUPTS.search(self.said[line])
         return [_BEHIND.sub("", each.text) for each in self._next(line) if each.line == line or announces]
 
@@ -190,11 +190,11 @@ class _Doubts:
         return any(node in each.nodes for each in self._next(line)) or _named(node, " ".join(self._own(line)))
 
     def _leads_away(self, line: int, there: str) -> bool:
-        """Whether the commands of a line are typed on another node than this one, or bring a role there."""
+        """Return whether a line's commands run on a node other than `there`, or start, stop or move something."""
         return any(set(each.nodes) - {there} for each in self._next(line)) or any(map(done, self._own(line)))
 
     def of_order(self) -> Iterator[Left]:
-        """The lines by whose words a stop, a start or a move may be on the other side of an edit than it stands."""
+        """Yield the lines whose wording may reorder an edit and a stop, start or move."""
         for line, text in self.said.items() if self.edits else ():
             own = self._own(line)
             acts = line > self.edits[0] and (any(map(done, own)) or _INTERRUPTS.search(text))
@@ -207,19 +207,19 @@ class _Doubts:
                 yield self._turned(line, word[0])
 
     def of_labels(self) -> Iterator[Left]:
-        """The commands whose day, time or number comes before that of one above them."""
+        """Yield the commands whose day, time or step number is earlier than the previous command's."""
         lines = sorted({*self.edits, *self.acts} - self.told) if self.edits and self.acts else []
         for one, other in pairwise(lines):
             if (word := _sooner(self._label(other), self._label(one)) or self._counted_back(one, other)) is not None:
                 yield self._turned(other, word)
 
     def _label(self, line: int) -> str:
-        """What is said beside a command, or else right above it."""
+        """Return the prose beside a command, or else directly above it."""
         above = (at for at in range(line, max(line - 3, 0), -1) if at == line or at not in self.by_line)
         return next((self.said[at] for at in above if re.match(r"[^`\w]*\w", self.said[at])), "")
 
     def _counted_back(self, one: int, other: int) -> str | None:
-        """The number of the other line, if it is smaller and no list has begun anew."""
+        """Return the step number of `other` if it is lower than that of `one` and no new list has started."""
         before, now = (_NUMBER.match(self.said[line]) for line in (one, other))
         if before is None or now is None or (int(now[1]), now[2]) >= (int(before[1]), before[2]):
             return None
@@ -232,7 +232,7 @@ class _Doubts:
 
 
 def _sooner(text: str, than: str) -> str | None:
-    """The day or time in a text, if it is before that of another: by less than half a week, or half a day."""
+    """Return the day or time in `text` if it precedes that in `than` by less than half a week or half a day."""
     if (day := _DAY.search(text)) and (other := _DAY.search(than)) and day[1].lower() != other[1].lower():
         return day[0] if (_DAYS.index(other[1].lower()) - _DAYS.index(day[1].lower())) % 7 < 7 / 2 else None
     if (time := _CLOCK.search(text)) and (other := _CLOCK.search(than)):
@@ -244,5 +244,5 @@ def _sooner(text: str, than: str) -> str | None:
 
 
 def _named(node: str, text: str) -> bool:
-    """Whether a node's name stands in a text, also within a longer one: `db2-ilo`."""
+    """Return whether the text contains a node's name, even inside a longer one such as `db2-ilo`."""
     return re.search(rf"(?<![a-z0-9]){re.escape(node)}(?![a-z0-9])", text, re.IGNORECASE) is not None

@@ -1,4 +1,4 @@
-"""The `.reg` files that stand in a text: `save this as port.reg and import it`."""
+"""Extraction of inline `.reg` files: "save this as port.reg and import it"."""
 
 from __future__ import annotations
 
@@ -13,11 +13,10 @@ _GOES_ON = re.compile(
 )
 FILE = re.compile(r"(?<![^\s`\"'(<>|])[^\s`\"'(<>|]+\.reg\b", re.IGNORECASE)
 UNNAMED = "attached.reg"
-"""How a file is called to which the text gives no name."""
 
 
 def attached(text: str) -> tuple[str, dict[str, bytes], dict[str, int]]:
-    """The text without the files in it, whose lines are empty then; those, and where they began, by their names."""
+    """Return the text with inline files blanked out, and each file's content and first line by name."""
     lines = text.split("\n")
     files: dict[str, bytes] = {}
     begun: dict[str, int] = {}

@@ -1,6 +1,6 @@
-"""What a text says of the cluster's state: "the instance is on DB1", "wait until the Spooler is offline".
+"""Parser for preconditions on the cluster's state: "the instance is on DB1", "wait until the Spooler is offline".
 
-It is held against the cluster when its turn comes. Where it is not so, the text counts on something else.
+Each is checked when the run reaches its line. If it is false, the ticket assumes a different cluster state.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ _LEADS = words_of("""
     that then next first please also and so whether just double-check necessary prerequisite prerequisites
     precondition preconditions requirement important attention caution warning note
 """)
-"""How a sentence begins that says what is to be so."""
+"""Words that may introduce a precondition."""
 
 _FILLS = words_of("""
     here the a is are be been has have must should to was were that which it's comes come gone went shows show stays
@@ -78,7 +78,7 @@ _FIELD = re.compile(r"\W*(?:current\s+)?(?P<of>\w+)(?:\s+(?:node|server))?\W*:\W
 
 
 def of_form(line: int, text: str, names: Names) -> Claim | None:
-    """`Passive node: DB2`, of the one role there is, at the head of a form."""
+    """Parse a form field such as `Passive node: DB2`, if the cluster has exactly one role."""
     found = _FIELD.fullmatch(text)
     node = None if found is None else find(found["node"], names.nodes)
     if found is None or node is None or len(names.groups) != 1 or found["of"].lower() not in _ACTIVE | _PASSIVE:
@@ -88,7 +88,7 @@ def of_form(line: int, text: str, names: Names) -> Claim | None:
 
 
 def of_node(line: int, whole: str, text: str, names: Names, about: Sequence[Thing]) -> tuple[list[Claim], str]:
-    """`DB1 is the active node`, `on DB1, the active node, ...`, and what else it says."""
+    """Parse `DB1 is the active node` or `on DB1, the active node, ...`. Also return the remaining text."""
     found = _ROLE_OF_NODE.fullmatch(text)
     if found is None:
         return [], text
@@ -107,7 +107,7 @@ def of_node(line: int, whole: str, text: str, names: Names, about: Sequence[Thin
 
 
 def claimed(line: int, whole: str, text: str, names: Names, about: Sequence[Thing] = ()) -> list[Claim]:
-    """What this part of a line says to be so, if that is all that it says; `whole`: the line, for people."""
+    """Return the preconditions in a clause that says nothing else. `whole` is the full line, for messages."""
     found = tokens(_ASIDE.sub(" ", text), names, about)
     words = [each for each in found if isinstance(each, Thing) or re.search(r"\w", each)]
     while words and words[0] in _LEADS:
@@ -142,7 +142,7 @@ def claimed(line: int, whole: str, text: str, names: Names, about: Sequence[Thin
 
 
 def _owned(words: Sequence[Token]) -> list[Thing]:
-    """`DB1 hosts the instance`: the node, and what it hosts."""
+    """Parse `DB1 hosts the instance` into the node, followed by the entities that it hosts."""
     rest = [each for each in words if isinstance(each, Thing) or each in _OWNS or each not in _FILLS]
     if len(rest) < 3 or not (isinstance(rest[0], Thing) and rest[0].kind == "Node" and rest[1] in _OWNS):
         return []
@@ -151,7 +151,7 @@ def _owned(words: Sequence[Token]) -> list[Thing]:
 
 
 def _place(words: list[Token]) -> tuple[str, list[Token]]:
-    """The node on which something is said to be, and the words without it."""
+    """Return the stated owner node and the remaining tokens."""
     for place, token in enumerate(words):
         if token in _WHERE:
             behind = [each for each in words[place + 1 :] if each not in _FILLS]

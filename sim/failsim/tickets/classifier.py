@@ -1,12 +1,11 @@
-"""Whether a sentence is talk: whether nothing on a cluster changes because of it, and nothing depends on it.
+"""Linear text classifier: is a sentence commentary ("talk"), which changes nothing and on which nothing depends?
 
-People say both in countless ways and in the same words: `the restart took an hour`, `the restart comes afterwards`. So
-it is not worked out by rules but learnt: each word, its neighbours, and the groups of words that mean much the same
-speak for the one or for the other, and what they say is added up. `python -m tests.maintenance.classifier.train` learns it anew and
-tells how often it is wrong on sentences that it has not seen.
+Rules cannot separate `the restart took an hour` from `the restart comes afterwards`, so the weights are trained. The
+features are n-grams of words and of word clusters.
 
-Source:   `classifier.json`, from the sentences beside that program, which are model-labelled; the groups are made of how near
-          words are in sentence-transformers/all-MiniLM-L6-v2 (Apache-2.0).
+Retrain:  `python -m tests.maintenance.classifier.train`, which also prints the error rate on held-out sentences.
+Source:   `classifier.json`, trained on the model-labelled sentences beside that program. The clusters are based on
+          word similarity in sentence-transformers/all-MiniLM-L6-v2 (Apache-2.0).
 """
 
 from __future__ import annotations
@@ -31,7 +30,7 @@ VALUE, SETTING, CLOCK, NUMBER, DONE = "<value>", "<setting>", "<clock>", "<numbe
 numbers; and for a verb that the commands carry out."""
 
 SIZES = 3
-"""Into groups of so many sizes the words are put."""
+"""The number of cluster granularities."""
 
 _STEP = re.compile(r"\A\W*\d+[.)]\s+")
 _CLOCK = re.compile(r"\b\d{1,2}[:.]\d\d\b(?:\s*(?:[ap]\.?m\b\.?|h\b|uhr\b))?")
@@ -40,7 +39,7 @@ _WORD = re.compile(r"<[a-z]+>|[a-z][a-z'-]*[a-z]|[a-z]|[?!.:;,]")
 
 
 class Commands(Struct, frozen=True):
-    """The commands that a sentence speaks of: those that it leads to, and all of its text; `heads`: it is a title."""
+    """The commands around a sentence. `led_to`: those it introduces. `every`: all. `heads`: it is a title."""
 
     led_to: str = ""
     every: str = ""
@@ -48,7 +47,7 @@ class Commands(Struct, frozen=True):
 
 
 class Learnt(Struct, frozen=True):
-    """`groups`: those of a word, the largest first; `weights`: how much a feature speaks for more than talk."""
+    """Trained model. `groups`: each word's clusters, largest first. `weights`: positive means not commentary."""
 
     groups: dict[str, str]
     weights: dict[str, int]
@@ -66,7 +65,7 @@ def repeats_commands(text: str, names: Names, commands: Commands) -> bool:
 
 
 def has_unseen_word(text: str, said: Sequence[str]) -> bool:
-    """Whether a sentence begins with a rare word, or has one without a weight. `said`: its words."""
+    """Return whether a sentence starts with a rare word or has one without a weight. `said`: its words."""
     plain = {word.lower() for word in re.findall(r"(?:\A[A-Z]|(?<=\s)[a-z])[a-z]{3,}(?![\w\\'-]|\.\w)", text)}
     rare = [word for word in said if word in plain and word not in learnt().groups]
     return any(word == said[0] or word not in learnt().weights for word in rare)
@@ -92,26 +91,25 @@ _CAPTIONS = words_of("""
     away it them both all every one after other everything services roles groups resources nodes up down back : , .
     today tonight
 """)
-"""The words of which a sentence is made that says what the commands do and no more: `Then restart the role:`."""
+"""The vocabulary of sentences that only restate their commands: `Then restart the role:`."""
 
 
 TITLE = 60
-"""So much speaks for talk where a line heads a text, whose steps say what is done."""
+"""Bias toward commentary for a title, because the steps below it state the actions."""
 
 
 def speaks_for_talk(said: Sequence[str], by: Learnt, least: int = 0) -> bool:
-    """Whether the words of a sentence, all together, do."""
+    """Return whether the sum of the feature weights is below the threshold `least`."""
     return by.weights[""] + sum(by.weights.get(each, 0) for each in set(features(said, by.groups))) < least
 
 
 @lru_cache(1)
 def learnt() -> Learnt:
-    """What was learnt."""
     return msgspec.json.decode(files(__package__).joinpath("classifier.json").read_bytes(), type=Learnt)
 
 
 def words(text: str, names: Names, commands: Commands) -> list[str]:
-    """The words of a sentence in small letters, with signs for what is called otherwise in each text."""
+    """Return a sentence's words in lowercase, with placeholders for ticket-specific names and numbers."""
     for sign, of in ((ROLE, names.groups), (RESOURCE, names.resources), (NODE, names.nodes)):
         for name in sorted(of, key=len, reverse=True):
             text = re.sub(rf"(?<![\w-]){re.escape(name)}(?![\w-])", f" {sign} ", text, flags=re.IGNORECASE)
@@ -126,7 +124,7 @@ def words(text: str, names: Names, commands: Commands) -> list[str]:
 
 
 def features(said: Sequence[str], groups: Mapping[str, str]) -> Iterator[str]:
-    """What speaks for one or the other: up to three words on end, as they are, and as the groups that they are in."""
+    """Yield 1- to 3-grams of the words and of their clusters."""
     row = ["^", *said, "$"]
     yield from _on_end(row)
     for grouped in zip(*(groups[word].split() if word in groups else [word] * SIZES for word in row), strict=True):

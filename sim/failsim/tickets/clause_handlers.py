@@ -1,4 +1,4 @@
-"""What a ticket has done in words, clause by clause: the first that understands a clause has it."""
+"""Interpretation of prose instructions, clause by clause. The first rule that matches a clause handles it."""
 
 from __future__ import annotations
 
@@ -43,16 +43,16 @@ _IN_TURN = re.compile(
     r"(?:is|looks|went) (?:well|fine|good|ok|done))\s*(?:,|\Z)",
     re.IGNORECASE,
 )
-"""What says of a command no more than that it is the next."""
+"""A lead-in that only means "next": `After that,`."""
 
 _LEFT_SO = re.compile(r"\A\W*(?:leave|keep)\s", re.IGNORECASE)
-"""`Leave the role online and run ...` counts on that state."""
+"""`Leave the role online and run ...` states a precondition."""
 
 _TYPE_IT = re.compile(r"\W*(?:(?:only|then|now|next|please|just|finally)\W+)*(?:run|type|execute|enter)\W*", re.I)
 
 
 class Steps:
-    """What was named last: the `role`, the `.reg` `file`, and the key that a checkpoint has `replicated`."""
+    """Handler for clauses. Remembers the last `role`, `.reg` `file` and checkpointed key (`replicated`)."""
 
     def __init__(self, notes: Notes, placing: Placing, file: str) -> None:
         self.notes, self.page, self.names = notes, notes.page, notes.names
@@ -62,17 +62,17 @@ class Steps:
         self.replicated = ""
 
     def window(self, at: int, text: str) -> None:
-        """What is done in windows: as a command where it is one, or else told."""
+        """Convert a prose or GUI instruction to commands, or record it as unclassified."""
         before, parts = len(self.notes.out), clauses(text)
         for part in parts:
             if not self.placing.place(CODE.sub("", part)):
                 self.clause(at, part)
         said = self.notes.out[before:]
         if len(said) == len(parts) > 1 and isinstance(said[0], Said) and all(isinstance(each, Said) for each in said):
-            self.notes.out[before:] = [replace(said[0], clause=text)]  # none of it is understood: it is one sentence
+            self.notes.out[before:] = [replace(said[0], clause=text)]  # no clause matched: classify the whole sentence
 
     def clause(self, at: int, text: str) -> None:
-        """One thing that is done, or said."""
+        """Handle one action or statement."""
         told = text
         text = instructed(text, (*self.names.groups, *self.names.resources, *self.names.nodes))
         told = "" if text == told else told
@@ -84,7 +84,7 @@ class Steps:
         file = imported(text, self.file)
         edits = [file] if file is not None else self.checkpoint(text) or self.notes.editor.edit(text)
         acts = None
-        if not edits:  # what moves is a role, whatever was named since
+        if not edits:  # only roles move, even if something else was named since
             what, _, how = text.partition(": ")
             said = what if ">" in how or "click" in how else text
             acts = acted(said, self.names, self.notes.about) or acted(text, self.names, self.notes.about)
@@ -93,12 +93,12 @@ class Steps:
         if acts is None and comma and (acts := acted(head, self.names, self.notes.about)) is not None:
             self.notes.doubt(at, rest, self.page.behind(at))  # `move it to DB2, DB1 is too slow`
         if edits:
-            self.notes.where = nodes_of(f"On {text}", self.names) or self.notes.where  # whatever word it begins with
+            self.notes.where = nodes_of(f"On {text}", self.names) or self.notes.where  # regardless of the first word
             for edit in edits:
                 self.notes.take_edit(at, edit)
         elif self.notes.editor.went:
             self.placing.place(CODE.sub("", text))
-        elif acts is not None and not done(self.page.behind(at)):  # else the commands below it do it
+        elif acts is not None and not done(self.page.behind(at)):  # otherwise the commands below perform it
             for act in acts:
                 if act.at is not None:
                     self.notes.out.append(
@@ -118,7 +118,7 @@ class Steps:
         self.role = tuple(each for each in self.notes.about if each.kind == "Group") or self.role
 
     def checkpoint(self, text: str) -> list[str]:
-        """What a sentence does to the list of checkpoints: the last that was named is the one to `add again`."""
+        """Return the commands for a checkpoint change. `Add it again` refers to the last key named."""
         named = named_key(_BELOW.sub(r"HKLM\\\1", text), self.notes.editor.tree)
         key = self.replicated if named is None else named.key
         done = checkpointed(without_key(_BELOW.sub(r"HKLM\\\1", text)), self.names, self.notes.about, key)
@@ -128,9 +128,9 @@ class Steps:
         return [done]
 
     def claim(self, at: int, text: str) -> bool:
-        """Take what a sentence says of the cluster; false: it says more than that."""
+        """Record the preconditions in a sentence, and return whether it has any."""
         if text.rstrip().endswith(":") and done(self.page.behind(at)):
-            return bool(self.notes.claims(at, text))  # the commands below it bring it about
+            return bool(self.notes.claims(at, text))  # the commands below establish this state
         of_nodes, rest = of_node(at + 1, self.page.step(at), text, self.names, self.notes.about)
         if of_nodes:
             self.notes.out += of_nodes
@@ -146,7 +146,7 @@ class Steps:
         return any(found)
 
     def state(self, at: int, text: str) -> str:
-        """Take the state in which something is done, `once Spooler is offline, ...`, and answer with the rest."""
+        """Record a precondition such as `once Spooler is offline, ...`, and return the remaining text."""
         there = _WHERE_IT_RUNS.search(text)
         node = "" if there is None else find(there["node"], self.names.nodes)
         if there is not None and node and (claims := self.notes.claims(at, f"{there['what']} runs on {node}")):
@@ -159,13 +159,13 @@ class Steps:
             claims = self.notes.claims(
                 at, found["state"], named(found["rest"], self.names) if pattern is _WHICH else ()
             )
-            if claims:  # behind a colon, what stands below brings it about
+            if claims:  # after a colon, the commands below establish this state
                 self.notes.out += [] if text.rstrip().endswith(":") and done(self.page.behind(at)) else claims
                 return found["rest"]
         return text
 
     def beside(self, at: int, text: str, commands: str) -> None:
-        """What is said beside commands."""
+        """Handle prose on the same line as commands."""
         text = self.state(at, _IN_TURN.sub("", text))
         if not (_TYPE_IT.fullmatch(text) or self.claim(at, _LEFT_SO.sub("", text))):
             self.notes.doubt(at, text, commands)

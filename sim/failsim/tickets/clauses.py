@@ -1,4 +1,4 @@
-"""A sentence in its parts: what is done, or said, one after the other."""
+"""Splitting of sentences into sequential clauses."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ _ABBREVIATED = re.compile(rf"\b({'|'.join(map(re.escape, sorted(ABBREVIATED)))})
 _INITIAL = re.compile(r"(?<![\w.])([A-Z])\.(?=\s[A-Z][a-z])")
 _COUNTED = re.compile(r"\b(no|fig)\.(?=\s*(?:\d|[A-Z]{2}))|_{2,}", re.IGNORECASE)
 _DOTS = re.compile(r"\s?\.{3,}:?\s+(?=\w)")
-"""What leads from a field to what it holds: `Place ..... DB1`."""
+"""A dot leader between a field and its value: `Place ..... DB1`."""
 
 
 def whole(text: str) -> str:
-    """A text without the full stops that end no sentence."""
+    """Remove the periods that do not end a sentence."""
     text = _DOTS.sub(": ", text)
     return _COUNTED.sub(r"\1", _INITIAL.sub(r"\1", _ABBREVIATED.sub(r"\1", text)))
 
@@ -27,7 +27,7 @@ _ALSO_BEGIN = words_of("wait right-click repeat do check verify make log rdp sig
 
 
 def clauses(text: str) -> list[str]:
-    """What a line says one after the other: `drain NODE1`, `reboot it`. What hangs on a condition stays with it."""
+    """Split a line into clauses: `drain NODE1`, `reboot it`. A conditional sentence stays in one piece."""
     found: list[str] = []
     for sentence in re.split(r"(?<=[.!;])\s+|(?<=\?)\s+(?=\w+\s+\w)", text):
         begin = 0
@@ -45,17 +45,17 @@ def clauses(text: str) -> list[str]:
 
 
 def _is_topic(before: str, behind: str) -> bool:
-    """Whether what stands before a colon only says when or of what: `tonight's job: take ...`."""
+    """Return whether the text before a colon is only a time or topic: `tonight's job: take ...`."""
     does = any(word in VERBS for word in re.findall(r"[\w-]+", before.lower()))
     return not does and ">" not in before + behind
 
 
 def _begins(text: str, *, joined: bool) -> bool:
-    """Whether an instruction begins here. `set it to 8080` behind `and` belongs to what was chosen."""
+    """Return whether an instruction starts here. `and set it to 8080` continues the previous clause."""
     word = re.match(r"[\w-]+", text)
     if word is None or re.match(r"(?:set|change)\s+it\s+to\b|drain\s+(?:\w+\s+)?roles\b", text, re.IGNORECASE):
         return False
     if not joined and word[0][0].isupper():
-        return False  # chosen in a menu
+        return False  # a menu item
     verb = VERBS.get(word[0].lower())
     return (verb is not None and verb.form == "base") or word[0].lower() in _ALSO_BEGIN

@@ -1,6 +1,6 @@
-"""What a sentence has done to the cluster: "take Spooler offline", "fail over to DB2", "right-click it, Stop Role".
+"""Parser for cluster actions in prose: "take Spooler offline", "fail over to DB2", "right-click it, Stop Role".
 
-Understood only if nothing else is said: what has a condition, or another time, is no step.
+A sentence matches only if it says nothing else. One with a condition or another time is not a step.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from failsim.tickets.verbs import verbs_of
 
 
 class Act(Struct, frozen=True):
-    """A command. `at`: the thing that it restarts there, and the node, if the sentence names one.
+    """A command for an action. `at`: an entity and the node that the sentence says it is on.
 
-    `here`: it is for the machine on which somebody is, and not for the cluster.
+    `here`: the command targets the operator's current machine, not the cluster.
     """
 
     text: str
@@ -34,7 +34,7 @@ BEFORE = (
     r"\W*(?:(?:then|now|next|first|finally|please|afterwards|after that|and|could you|we|i|will"
     r"|you (?:must|should|need to|have to)|in\s+[^,]{3,40},)\W+)*"
 )
-"""What a sentence may say before what is to be done."""
+"""Words that may precede an instruction: `Then please`."""
 
 _FILLING = (
     "the a an please then now next first finally also again back and we you i they could can will would should must"
@@ -65,7 +65,7 @@ _MENU = {
 
 
 def acted(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Act] | None:
-    """The commands that a sentence comes to; None: it is not understood."""
+    """Return the commands for a sentence, or None if it is not understood."""
     left = re.search(
         rf"\bfrom\s+(?:node\s+)?({'|'.join(map(re.escape, names.nodes))})\s+(?=(?:over\s+)?to\b)", text, re.I
     )
@@ -126,7 +126,7 @@ def acted(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Act] | N
     if verb in _MOVE and said in _GOING and all(each.kind == "Group" for each in things):
         goal = f" -Node {goals[0].name}" if goals else ""
         if "back" in found and not goals and len(names.nodes) > _PAIR:
-            return None  # where it came from
+            return None  # the previous owner is unknown
         if len(goals) == ("to" in said.split()) and (goals or said or verb != "switch"):
             return [Act(f"Move-ClusterGroup -Name {quoted(each.name)}{goal}", True) for each in things]
     return None
@@ -144,13 +144,13 @@ _CARRIES = words_of("get put bring pull push send swing take carry")
 
 
 def _in_short(verb: str, said: str) -> tuple[str, str]:
-    """`Do a restart of ...` as `restart ...`."""
+    """Normalize `do a restart of ...` to `restart ...`."""
     first, _, rest = said.partition(" ")
     return (first, rest.removeprefix("of").strip()) if verb in _DO and first in _DONE else (verb, said)
 
 
 def _in_other_words(verb: str, said: str) -> tuple[str, str]:
-    """What is done to a role or a resource, in one way of several: `shut it down` takes it offline."""
+    """Normalize synonyms for an action on a role or resource: `shut it down` means take it offline."""
     if verb in _CARRIES and said in ("to", "over to", "on", "over on"):
         return "move", "to"
     if verb in _BRINGS and said in _PARTICLES:
@@ -159,14 +159,14 @@ def _in_other_words(verb: str, said: str) -> tuple[str, str]:
 
 
 def _without_asides(text: str, names: Names) -> str:
-    """The sentence without what stands in brackets, but for those of a name, as in `SQL Server (CRM)`."""
+    """Remove asides and parentheses, except those in a name such as `SQL Server (CRM)`."""
     bracketed = [re.escape(name) for name in (*names.groups, *names.resources) if "(" in name]
     either = re.compile("|".join([*bracketed, rf"(?P<aside>{_ASIDE.pattern})"]), re.IGNORECASE)
     return either.sub(lambda found: " " if found["aside"] else found[0], text)
 
 
 def _of_windows(text: str, names: Names) -> list[Act] | None:
-    """What is done to a service by the name that only Windows knows it by: the cluster is not asked."""
+    """Parse an action on a service given by its Windows name, which bypasses the cluster."""
     words = [word.lower() for word in re.findall(r"[\w$.-]*[\w$]", text)]
     service = next((each for each in names.services if each.lower() in words and each not in names.resources), None)
     does = [verb.base for place, verb in verbs_of(words) if verb.form == "base"]
@@ -176,7 +176,7 @@ def _of_windows(text: str, names: Names) -> list[Act] | None:
 
 
 def _chosen(text: str, names: Names) -> str:
-    """`Roles > Print Group > Stop Role`: what is chosen in the menu of the last thing that is no node."""
+    """Rewrite a menu path (`Roles > Print Group > Stop Role`) as a right-click on its last role or resource."""
     parts = re.split(r"\s*(?:>|\u2192|->|\u00bb)\s*", text)
     if "right-click" in text.lower():
         return ", ".join(parts)
@@ -187,7 +187,7 @@ def _chosen(text: str, names: Names) -> str:
 
 
 def _clicked(said: str, things: Sequence[Thing]) -> list[Act] | None:
-    """What is chosen in the menu of a role or a resource."""
+    """Return the commands for a context menu item of a role or resource."""
     menu = " ".join(_CLICKS.sub(" ", said).split())
     nodes = [each.name for each in things if each.kind == "Node"]
     things = [each for each in things if each.kind != "Node"]
@@ -200,7 +200,7 @@ def _clicked(said: str, things: Sequence[Thing]) -> list[Act] | None:
 
 
 def plain(words: Iterable[Token]) -> bool:
-    """Whether nothing is said of a condition, another time or the contrary."""
+    """Return whether the words contain no condition, other time or negation."""
     return _NOT_NOW.isdisjoint(words)
 
 
@@ -211,7 +211,7 @@ _NOT_NOW = words_of("""
 
 
 def _states(does: str, things: Iterable[Thing], on: Sequence[Thing] = ()) -> list[Act] | None:
-    """Start or stop things. `on`: the node where they are, if the sentence says it."""
+    """Return commands that start or stop entities. `on`: their owner node, if the sentence states it."""
     things = list(things)
     if any(each.kind == "Node" for each in things):
         return None
@@ -222,14 +222,14 @@ def _states(does: str, things: Iterable[Thing], on: Sequence[Thing] = ()) -> lis
 
 
 def _resumed(text: str, nodes: Sequence[Thing]) -> list[Act]:
-    """A node takes part again; what has left it comes back if the sentence says so."""
+    """Return commands that resume nodes, with failback if the sentence asks for it."""
     back = re.search(r"(\bnot\b.*|\bwithout\b.*)?\bfail(?:ing)?\s*(?:\w+\s+){0,2}back\b", text, re.IGNORECASE)
     how = "" if back is None else " -Failback NoFailback" if back[1] else " -Failback Immediate"
     return [Act(f"Resume-ClusterNode -Name {each.name}{how}", True) for each in nodes]
 
 
 def _nodes(verb: str, things: Sequence[Thing], said: str, words: Sequence[Token], names: Names) -> list[Act] | None:
-    """What is done to nodes; `fail over to DB2` moves the one role there is."""
+    """Parse an action on nodes. `Fail over to DB2` moves the only role."""
     nodes = [each.name for each in things]
     if verb in _MOVE and said in ("to", "over to") and len(nodes) == 1 and len(names.groups) == 1:
         return [Act(f"Move-ClusterGroup -Name {quoted(names.groups[0])} -Node {nodes[0]}", True)]
@@ -245,7 +245,7 @@ def _nodes(verb: str, things: Sequence[Thing], said: str, words: Sequence[Token]
 
 
 def checkpointed(text: str, names: Names, about: Sequence[Thing], key: str) -> str | None:
-    """What a sentence does to the keys that are replicated for a resource. `key`: the one it is about."""
+    """Return the command that adds or removes a resource's checkpoint for `key`, or None."""
     words = tokens(text, names, about)
     if _CHECKPOINTS.isdisjoint(words) and not (
         {"it", "them"} & set(re.findall(r"\w+", text.lower())) and key and "again" in words
@@ -282,7 +282,7 @@ def done(commands: str) -> bool:
 
 
 def repeated(acts: Sequence[Act], below: str) -> bool:
-    """Whether what stands below does all of that as well."""
+    """Return whether the text `below` also performs all of these actions."""
     return all(re.search(_SAYS.get(act.text.partition("-")[0], r"\Z"), below, re.IGNORECASE) for act in acts)
 
 
@@ -290,7 +290,7 @@ _SAYS = {"Stop": r"\bstop|/off|\boffline\b", "Start": r"\bstart|/on|\bonline\b",
 
 
 def waited(text: str) -> tuple[str, str] | None:
-    """How long a sentence waits, as a command, and what else it says."""
+    """Parse a wait into a `timeout` command and the remaining text."""
     found = _WAITS.match(text)
     if found is None:
         return None
@@ -308,5 +308,5 @@ _WAITS = re.compile(
 
 
 def quoted(text: str) -> str:
-    """A text as PowerShell has it; a number stays one."""
+    """Quote text for PowerShell, unless it is a number."""
     return text if re.fullmatch(r"\d+|0x[0-9a-fA-F]+", text) else quote_powershell(text, verbatim=True)

@@ -1,4 +1,4 @@
-"""By which commands that is done which a word has done: `stop` by `net stop`, `/offline` and `Stop-ClusterGroup`."""
+"""Mapping from verbs to the commands that perform them: `stop` to `net stop`, `/offline` and `Stop-ClusterGroup`."""
 
 from __future__ import annotations
 
@@ -33,5 +33,5 @@ _BY = {
 
 
 def does(word: str, commands: str) -> bool:
-    """Whether commands do what a word says."""
+    """Return whether the commands perform the action that `word` names."""
     return word in _BY and _BY[word].search(commands) is not None

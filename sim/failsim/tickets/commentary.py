@@ -1,8 +1,8 @@
 """Decides whether a sentence that was not understood may be ignored as commentary.
 
-The classifier (`talk`) is sometimes wrong, so it has the last word only where a mistake is unlikely to matter. Rules
-reject what is evidently an action. A sentence that only the classifier ignores becomes a `Guess`, which the running
-ticket checks against the state of the cluster.
+The classifier is sometimes wrong, so it decides only where a mistake is unlikely to matter. Rules reject evident
+actions. A sentence that only the classifier ignores becomes a `ClassifierGuess`, which is checked against the
+cluster's state when the ticket runs.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What whoever reads a ticket has found so far, and keeps in mind from line to line."""
+"""The ticket parser's state: the results so far, and the context that carries over from line to line."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from failsim.tickets.node_mentions import ANY, OUTSIDE, OWNER, by_role, nodes_of
 from failsim.tickets.registry_edits import Editor
 
 _SHOWS = re.compile(r"(?<=\S)\s+(?:->|=>|<--|\u2192)\s[^\"']*\Z")
-"""What a plan expects behind a command: `reg query ... -> 104`."""
+"""An expected result after a command: `reg query ... -> 104`."""
 
 EDITS = re.compile(
     r"(?!\s*(?:#|::|@?(?:rem|echo)\b))(?:(?!\b(?:Invoke-Command|icm|psexec|winrs|ssh|wmic)\b).)*?(?<![\w-])"
@@ -33,17 +33,17 @@ EDITS = re.compile(
     r"|(?:Set|New|Remove|Rename|Clear)-Item|(?:sp|rp|ni|ri)\s.*HKLM:|Registry\]::SetValue)",
     re.IGNORECASE,
 )
-"""What edits the registry of the machine where it is typed, also behind a pipe, a condition or `cmd /c`."""
+"""A command that edits the local registry, even after a pipe, a condition or `cmd /c`."""
 
 _WHERE = {
     ANY: "the ticket does not say which node this command runs on",
     OUTSIDE: "this command runs on a computer that is not a node of this cluster",
 }
 _PLACEHOLDER = re.compile(r"\{\{[^{}]*\}\}|(?<=[\\\s\"=])<[A-Za-z][\w -]*>|\[(?:YOUR|INSERT)[^\]]*\]")
-"""What somebody has to replace before it can be typed."""
+"""A placeholder to replace before running: `<port>`, `{{port}}`."""
 
 _SETS = re.compile(r"\W*[A-Z]\w+\s*[:=]\s*\S+\s*")
-"""`Port: 8080`, said to somebody who has the key before him."""
+"""`Port: 8080`, while a key is open in regedit."""
 
 _HAS_DATA = re.compile(r"\s[A-Z]\w+\s+is\s+\d")
 
@@ -55,17 +55,17 @@ _NUMBER = re.compile(
 _HEXADECIMAL = re.compile(r"(?<!=)\b(?:hex|hexadecimal|base[ -]16)\b", re.IGNORECASE)
 
 OTHER_CASE = "[contingency step: skipped]"
-"""What stands behind the heading, the condition and the commands of a plan for a failure."""
+"""Suffix for the heading, condition and commands of a contingency plan."""
 
 UNSURE = "it is unclear whether this command is meant to be run"
 
 
 class Reading(NamedTuple):
-    """What is typed or told, in order, and what is taken for talk.
+    """The parser's result: commands and reported lines in order (`steps`), and commentary (`talk`).
 
-    `apart`: the lines, from 1, that a terminal has shown or that are for another case.
-    `guesses`: what only the classifier ignores, except captions, each with the number of steps before it.
-    `guessed`: the classifier ignores anything, captions included. `overlooked`: other lines that are unresolved.
+    `apart`: the lines (1-based) of terminal output and contingency plans.
+    `guesses`: clauses that only the classifier ignores, except captions, each with the number of steps before it.
+    `guessed`: the classifier ignores anything, captions included. `overlooked`: other unresolved lines.
     """
 
     steps: list[Instruction | Left]
@@ -77,12 +77,12 @@ class Reading(NamedTuple):
 
 
 class Notes:
-    """`where`: the nodes named last; `editor`: what is done in regedit, and whether somebody is `editing` there.
+    """Mutable state that the line handlers share.
 
-    `about`: what was named last; `not_run`: in which plan for a failure the line `at` is; `given`: its conditions.
-    `talk`: what is so by its place. `plan`: the lines that are for a failure beyond doubt, while `not_run`.
-    `apart`: the lines, from 1, that a terminal has shown; `spared`: those that are for another case.
-    `heard`: the commands from `at` on that were taken, or excused.
+    `where`: the nodes named last. `about`: the entities named last. `editor`, `editing`: regedit's state, and if open.
+    `not_run`: the scope of the contingency plan around line `at`. `plan`: the lines that are certainly in that plan.
+    `given`: the current conditions. `talk`: commentary by position. `heard`: commands handled from line `at` on.
+    `apart`, `spared`: the lines (1-based) of terminal output, and of contingency plans.
     """
 
     def __init__(self, page: Page, names: Names, tree: KeyTree) -> None:
@@ -103,9 +103,9 @@ class Notes:
         self.heard = Counter[str]()
 
     def account(self, after: int, first: int) -> None:
-        """Name each command from `at` up to this line that nobody took. `first`: what `out` has of these lines.
+        """Report each unhandled command from line `at` up to `after`. `first`: where they start in `out`.
 
-        Every line comes by here, so no rule of reading can drop a command that changes something.
+        Every line passes through here, so no parsing rule can silently drop a command that changes something.
         """
         told = any(type(each) is Left and each.line == self.at + 1 for each in self.out[first:])
         for at in () if told else range(self.at, after):
@@ -121,16 +121,16 @@ class Notes:
             self.spared.update(range(self.at + 1, min(after, len(self.page)) + 1))  # a fence may never close
 
     def hear(self, text: str) -> None:
-        """Take the commands in a text as dealt with."""
+        """Mark the commands in a text as handled."""
         self.heard.update(changing(text))
 
     def spare(self, at: int, text: str) -> None:
-        """List what is for the case that something fails."""
+        """Record a contingency step as skipped."""
         self.hear(text)
         self.aside(at, f"{text} {OTHER_CASE}")
 
     def take(self, at: int, text: str, nodes: tuple[str, ...] | None = None, *, powershell: bool | None = None) -> None:
-        """Take an instruction, unless it is for the case that something fails."""
+        """Record a command, unless it is in a contingency plan."""
         text = _SHOWS.sub("", text)
         blank = _PLACEHOLDER.search(text)
         if self.not_run is None:
@@ -159,7 +159,7 @@ class Notes:
             self.out.append(Instruction(at + 1, text.rstrip(), where, powershell, self.given))
 
     def take_edit(self, at: int, command: str) -> None:
-        """Take an edit that is described in words, unless its number may be hexadecimal."""
+        """Record an edit that is described in prose, unless its number may be hexadecimal."""
         number = _NUMBER.search(command)
         if number is not None and self.not_run is None and _may_be_hexadecimal(number[1], self.page, at):
             self.leave(at, "the number may be hexadecimal; write 0x before it or (decimal) after it")
@@ -172,15 +172,15 @@ class Notes:
         return moves != [] and not any(map(by_role, self.page.lines[moves[-1] - 1 : at + 1]))
 
     def leave(self, at: int, why: str) -> None:
-        """Name a line that is not run."""
+        """Report a line as not analyzed."""
         self.out.append(Left(at + 1, self.page.step(at), why, self.given))
 
     def aside(self, at: int, text: str) -> None:
-        """Take what is talk by where it stands."""
+        """Record text that is commentary because of its position."""
         self.talk.append(Said(at + 1, self.page.step(at), NO_COMMAND, clause=text))
 
     def doubt(self, at: int, text: str, behind: str) -> None:
-        """Take what is not run, which may be talk."""
+        """Record an unparsed clause, which may be commentary."""
         if self.editing and _SETS.fullmatch(text):
             self.leave(at, "it is unclear whether this line sets the value or only describes it")
         elif re.search(r"\w", text) and not only_says_where(text, self.names):
@@ -203,7 +203,7 @@ class Notes:
         return any(map(self.editor.knows, re.findall(r"\b[A-Z]\w+", text))) or _HAS_DATA.search(text) is not None
 
     def places(self, text: str) -> tuple[tuple[str, ...], ...]:
-        """The nodes on which the ticket has an edit made at this point, and those that a sentence names itself."""
+        """Return the node sets where an edit could run: the current one, and the one that the text names."""
         last = next((each.nodes for each in reversed(self.out) if isinstance(each, Instruction)), ())
         here = self.where or last
         if here and here[0].startswith(OWNER) and self.has_moved(self.at):
@@ -212,11 +212,11 @@ class Notes:
         return tuple(each for each in (here, () if named == (ANY,) else named) if each not in ((), (OUTSIDE,)))
 
     def claims(self, at: int, text: str, about: tuple[Thing, ...] = ()) -> list[Claim]:
-        """What a text says is so."""
+        """Return the preconditions that a text states."""
         return claimed(at + 1, self.page.step(at), text, self.names, about or self.about)
 
     def settled(self) -> Reading:
-        """All instructions, and of what was said once for a line what is more than talk."""
+        """Classify the remaining clauses and return the result. Each line is reported at most once."""
         told = {each.line for each in self.out if type(each) is Left}
         every, talk = self.every, list(self.talk)
         steps: list[Instruction | Left] = []
@@ -252,7 +252,7 @@ class Notes:
         return Reading(steps, talk, frozenset(self.apart | self.spared), tuple(guesses), guessed, tuple(overlooked))
 
     def commands_of(self, said: Said, place: int) -> list[Instruction]:
-        """The commands that a clause at this place in `out` could be the caption of: those beside it, or the next."""
+        """Return the commands that the clause at `out[place]` may caption: the one beside it, or the next."""
         last = next((each for each in reversed(self.out[:place]) if isinstance(each, Instruction)), None)
         if last is not None and last.line == said.line and last.text in said.behind:
             return [last]
@@ -262,12 +262,12 @@ class Notes:
 
     @property
     def every(self) -> str:
-        """All commands, a line each."""
+        """All commands, one per line."""
         return "\n".join(each.text for each in self.out if isinstance(each, Instruction))
 
 
 def _may_be_hexadecimal(number: str, page: Page, at: int) -> bool:
-    """Whether the ticket speaks of hexadecimal numbers, and this line does not say that this one is decimal."""
+    """Return whether the ticket mentions hexadecimal and this line does not mark the number as decimal."""
     line = page.at(at)
     if not number.isdecimal():
         return number.lower().endswith("h") or _HEXADECIMAL.search(line) is not None
@@ -277,5 +277,5 @@ def _may_be_hexadecimal(number: str, page: Page, at: int) -> bool:
 
 
 def changes(command: str) -> bool:
-    """Whether a command does something to a registry or to the cluster."""
+    """Return whether a command changes a registry or the cluster."""
     return done(command) or EDITS.match(command) is not None

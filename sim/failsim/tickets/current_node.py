@@ -1,4 +1,4 @@
-"""Follows a ticket from node to node: "log on to SQLN2", "repeat steps 1 to 3 on the other node"."""
+"""Tracking of the operator's current node: "log on to SQLN2", "repeat steps 1 to 3 on the other node"."""
 
 from __future__ import annotations
 
@@ -28,30 +28,30 @@ _THERE_TOO = re.compile(
     re.IGNORECASE,
 )
 _OTHERWISE = re.compile(r"\b(?:but|with|except|instead|only|without)\b(?!\s+(?:on|at)\b)", re.IGNORECASE)
-"""The same, and yet not."""
+"""A repetition with a difference: `the same, but with ...`."""
 
 _GOES = re.compile(r"Move-Cluster|cluster(?:\.exe)?\s.*/move", re.IGNORECASE)
-"""A role that has moved is not what is done again on another node."""
+"""A role move, which is never repeated on another node."""
 
 _AGAIN = re.compile(
     r"\W*(?:(?:then|and|now|please)\s+)*"
     r"(?:(?:the\s+)?same\b(?!\s+(?:as\s+(?:before|above)\s+)?(?:is|was|are|applies))|as above|ditto|likewise)",
     re.IGNORECASE,
 )
-"""What refers to steps that are known, and says more."""
+"""A reference to earlier steps, possibly followed by more text."""
 
 _REMAINING = re.compile(r"\b(?:other|remaining)\b", re.IGNORECASE)
 
 
 class Placing:
-    """`meant`: the nodes that were spoken of last, which `that node` is."""
+    """Tracker of the current node. `meant`: the nodes mentioned last, to which `that node` refers."""
 
     def __init__(self, notes: Notes) -> None:
         self.notes, self.page, self.names = notes, notes.page, notes.names
         self.meant: tuple[str, ...] = ()
 
     def place(self, sentence: str) -> bool:
-        """Take up where the next commands are typed; "repeat this on NODE2" types the last ones again, which is all."""
+        """Update the current node. Return True if the sentence is a repetition: "repeat this on NODE2"."""
         repeats = _REPEATS.search(sentence) is not None
         nodes = nodes_of(f"On {sentence}" if repeats else sentence, self.names)
         if not nodes and only_says_where(sentence, self.names) and "is" not in sentence.split():
@@ -94,14 +94,14 @@ class Placing:
         return repeats and nodes != ()
 
     def only_concerns(self, sentence: str, nodes: tuple[str, ...]) -> bool:
-        """Whether somebody who is on one node does something for another, and may stay: `open a ticket for DB1`."""
+        """Return whether a node is mentioned without necessarily going there: `open a ticket for DB1`."""
         if len(nodes) != 1 or self.notes.where in ((), nodes) or sentence.rstrip().endswith(":"):
             return False
         beside = rf"\b(?:for|about|of|regarding|against|that)\s+{re.escape(nodes[0])}\b"
         return re.search(beside, sentence, re.IGNORECASE) is not None and not only_says_where(sentence, self.names)
 
     def again(self, sentence: str, nodes: tuple[str, ...]) -> None:
-        """Type the last commands again, or those of the steps that are named, on other nodes."""
+        """Repeat the last commands, or the named steps, on other nodes."""
         steps = re.search(r"\bsteps?\s+(\d+)(?:\s*(?:-|\u2013|to|and|through)\s*(\d+))?", sentence, re.IGNORECASE)
         done = [each for each in self.notes.out if isinstance(each, Instruction) and _GOES.match(each.text) is None]
         if steps is not None:

@@ -1,4 +1,4 @@
-"""A sentence as what it names of the cluster, and the words between."""
+"""Entity recognition: find the nodes, groups and resources that a sentence names."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ from failsim.tickets.verbs import VERBS
 
 
 class Thing(Struct, frozen=True):
-    """`kind`: `Node`, `Group` or `Resource`."""
+    """A cluster object. `kind` is `Node`, `Group` or `Resource`."""
 
     kind: str
     name: str
 
 
 Token = Thing | str
-"""A word, in small letters, or something of the cluster."""
+"""An entity or a lowercase word."""
 
 _KINDS = {
     **dict.fromkeys(("role", "group", "instance"), "Group"),
     **dict.fromkeys(("resource", "service", "application"), "Resource"),
     **dict.fromkeys(("node", "server", "machine", "host"), "Node"),
 }
-"""What people call them, beside their names."""
+"""Common nouns for each kind of entity."""
 
 _ALL = {"both", "all", "every", "each"}
 _EVERYTHING = {"everything": "Group", **{f"{word}s": kind for word, kind in _KINDS.items()}}
@@ -37,7 +37,7 @@ _PARTS = re.compile(r"[\w$.-]*\w|[^\w\s]")
 
 
 def tokens(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Token]:
-    """The sentence. `about`: what was named before, which `it`, `they` and `the role` are."""
+    """Split a sentence into tokens. `about`: the entities to which `it`, `they` and `the role` refer."""
     text = _DENIED.sub(" not", text)
     known = _known(names)
     found: list[Token] = []
@@ -54,7 +54,7 @@ def tokens(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Token]:
 
 
 def named(text: str, names: Names) -> tuple[Thing, ...]:
-    """What a sentence is about: roles and resources, or else nodes."""
+    """Return the roles and resources in a sentence, or else its nodes."""
     things = tuple(each for each in tokens(text, names) if isinstance(each, Thing))
     return tuple(each for each in things if each.kind != "Node") or things
 
@@ -67,7 +67,7 @@ def _any_name(names: Names) -> re.Pattern[str]:
 
 @lru_cache(16)
 def _known(names: Names) -> dict[str, list[Thing]]:
-    """What may be meant by a name, roles first; `CRM` is `SQL Server (CRM)` where nothing else is called so."""
+    """Map each name to its entities, roles first. `CRM` means `SQL Server (CRM)` if it is unambiguous."""
     every = [Thing("Group", name) for name in names.groups]
     every += [Thing("Resource", name) for name in names.resources]
     every += [Thing("Node", name) for name in names.nodes]
@@ -92,7 +92,7 @@ def _words(name: str) -> list[str]:
 
 
 def _alone(found: list[Token], names: Names) -> list[Token]:
-    """The sentence with `the SQL role` as `the role`, where there is only one."""
+    """Shorten `the SQL role` to `the role` if there is only one role."""
     if len(names.groups) != 1:
         return found
     return [
@@ -108,7 +108,7 @@ def _alone(found: list[Token], names: Names) -> list[Token]:
 
 
 def _referred(found: list[Token], names: Names, about: Sequence[Thing]) -> Iterator[Token]:
-    """The sentence with what `it`, `the role` and `both nodes` are."""
+    """Resolve references such as `it`, `the role` and `both nodes`."""
     of_kind = {"Group": names.groups, "Resource": names.resources, "Node": names.nodes}
     found = _alone(found, names)
     for place, token in enumerate(found):
@@ -129,7 +129,7 @@ def _referred(found: list[Token], names: Names, about: Sequence[Thing]) -> Itera
 
 @lru_cache(16)
 def parts_of(names: Names) -> tuple[str, ...]:
-    """The words of which names are made that nothing else is called by: `PACS` for the PACS Role."""
+    """Return the distinctive words in role and resource names: `pacs` for PACS Role."""
     words = re.findall(r"[a-z][a-z0-9]{2,}", " ".join((*names.groups, *names.resources)).lower())
     return tuple(sorted(set(words) - _COMMON))
 

@@ -1,4 +1,4 @@
-r"""What a sentence has copied to other machines: "copy the file to NODE2", "put C:\Temp\port.reg on both nodes"."""
+r"""Parser for file copies in prose: "copy the file to NODE2", "put C:\Temp\port.reg on both nodes"."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _FILE = re.compile(
     re.IGNORECASE,
 )
 _IT = re.compile(r"copy (?:it|them|both|all)\b", re.IGNORECASE)
-"""What is put or sent somewhere may be a role; what is copied is none."""
+"""With `copy`, a pronoun means a file. With `put` or `send`, it may mean a role."""
 
 _OTHERS = re.compile(
     r"\b(?:other|both|all|every|each|second|passive|remaining)\b.*\b(?:nodes?|servers?)\b", re.IGNORECASE
@@ -27,7 +27,7 @@ _PATH = re.compile(r"(?:[A-Z]:|\\\\)[^\s\"`,;]+", re.IGNORECASE)
 
 
 def carried(text: str, nodes: tuple[str, ...]) -> list[str]:
-    """The commands that copy what lies on the other nodes there; none: the sentence says something else."""
+    """Return commands that copy the other nodes' files to the destination; empty if this is not a copy."""
     found = _CARRIES.fullmatch(text.strip(" .;`"))
     if found is None or (_FILE.search(found["what"]) is None and not _IT.match(f"{found['verb']} {found['what']}")):
         return []

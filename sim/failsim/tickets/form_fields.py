@@ -1,4 +1,4 @@
-"""The labels of forms and notes, which are nobody's name: `Impact: ...`, unlike `Ines: ...`."""
+"""Common form labels, to distinguish `Impact: ...` from a speaker's name as in `Ines: ...`."""
 
 from __future__ import annotations
 
@@ -27,5 +27,5 @@ _LABELS = words_of("""
 
 
 def is_label(word: str) -> bool:
-    """Whether a word before a colon says what stands behind it."""
+    """Return whether a word before a colon is a form label."""
     return word.lower() in _LABELS

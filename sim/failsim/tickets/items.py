@@ -1,4 +1,4 @@
-"""How a command is told from a sentence, and which shell it is for."""
+"""The items that the ticket parser produces, and patterns that distinguish commands from prose."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from failsim.tickets.entities import Thing
 
 
 class Left(Struct, frozen=True):
-    """An instruction that is not understood, and could change something. `given`: only if all of this is so."""
+    """An instruction that is not understood and could change something. `given`: the conditions under which it applies."""
 
     line: int
     text: str
@@ -20,10 +20,7 @@ class Left(Struct, frozen=True):
 
 
 class Claim(Left, frozen=True, kw_only=True):
-    """What is to be so when the line's turn comes. `state` and `node` are empty where it does not say.
-
-    `denied`: it is not to be so.
-    """
+    """A state that the ticket expects at this line. `state` and `node` are empty if unstated; `denied` negates it."""
 
     thing: Thing
     state: str = ""
@@ -31,17 +28,17 @@ class Claim(Left, frozen=True, kw_only=True):
     denied: bool = False
 
     def unlike(self, state: str, owner: str) -> str:
-        """How it is instead; empty: it is so."""
+        """Describe the actual state if it contradicts this precondition; otherwise return ""."""
         as_nodes = {"Online": ("Up", "Paused"), "Offline": ("Down",)} if self.thing.kind == "Node" else {}
         so = (self.state in ("", state) or state in as_nodes.get(self.state, ())) and self.node in ("", owner)
         return "" if so is not self.denied else f"{self.thing.name} is {state}" + (f" on {owner}" if owner else "")
 
 
 class Said(Left, frozen=True, kw_only=True):
-    """A clause of which is asked, once all commands of the text are known, whether it is talk.
+    """A clause to classify once all of the ticket's commands are known.
 
-    `clause`: of the line `text`; `behind`: the commands that it introduces; `title`: it heads the text.
-    `places`: the sets of nodes on which an edit in it could be made. `value`: it names a value that is open in regedit.
+    `clause`: part of the line `text`. `behind`: the commands that it introduces. `title`: it is a title.
+    `places`: the node sets on which an edit in it could run. `value`: it names a value that is open in regedit.
     """
 
     clause: str
@@ -51,12 +48,12 @@ class Said(Left, frozen=True, kw_only=True):
     value: bool = False
 
     def commands(self, every: str) -> Commands:
-        """Those of which it speaks; `every`: all of the text."""
+        """Return the classifier's context for this clause. `every`: all of the ticket's commands."""
         return Commands(every if self.title else self.behind, f"{every}\n{self.behind}", self.title)
 
 
 class Guess(Struct, frozen=True):
-    """A clause that only the classifier takes for commentary. `places`: as in `Said`."""
+    """A clause that only the classifier considers commentary. `places`: as in `Unclassified`."""
 
     line: int
     text: str
@@ -64,9 +61,9 @@ class Guess(Struct, frozen=True):
 
 
 class Instruction(Struct, frozen=True):
-    """Something to be typed; `line` counts from 1. `nodes` empty: the text does not say where.
+    """A command to run. `line` is 1-based. `given`: the conditions under which it runs.
 
-    `powershell` None: the text does not say which shell gets it. `given`: only if all of this is so.
+    `nodes` is empty if the ticket names no node, and `powershell` is None if it names no shell.
     """
 
     line: int
@@ -100,12 +97,12 @@ COMMAND = re.compile(
     )""",
     re.IGNORECASE | re.VERBOSE,
 )
-"""How a command begins, strictly enough that no sentence does."""
+"""The start of a command, strict enough that no sentence matches."""
 
 LIKE_A_COMMAND = re.compile(
     r"""(?:[a-z][\w.]*\s+(?:\S+\s+){0,4}?[-/][A-Za-z]\w*(?:[\s:=]|\Z)|"?\S*\w\.(?:exe|cmd|bat|ps1|msi)"?(?:\s|\Z))"""
 )
-"""A program that is not known, with a switch: no sentence begins with a small letter. What it does is asked later."""
+"""An unknown program, such as `tool /x` or `setup.exe`. Sentences do not start in lowercase."""
 
 _CHANGING = re.compile(
     r"""(?<![a-z0-9-])(?:
@@ -124,7 +121,7 @@ _CHANGING = re.compile(
     )""",
     re.IGNORECASE | re.VERBOSE,
 )
-"""What changes a registry, a service or the cluster, with something to work on: its name alone is no command."""
+"""A command that changes a registry, a service or the cluster. Its name alone does not match."""
 
 _WORDS = (
     "echo rem exit goto call set setlocal endlocal shift pause timeout ping cd pushd popd type del copy title cls if"
@@ -135,29 +132,28 @@ _OF_SHELLS = re.compile(
     + "|".join(form for word in _WORDS.split() for form in (word, word.upper()))
     + r"|Write-\w+)\b)"
 )
-"""How lines of a script begin, besides those that say what they change; a sentence has a capital."""
+"""The start of any other script line. Sentences do not match because they are capitalized."""
 
 _POWERSHELL = re.compile(rf"(?:{_VERBS})-[A-Z]\w+|\$\w+|\[[\w.]+\]::|^\s*foreach\s*\(|\bHK(?:LM|CU):")
 _OF_CMD = re.compile(r"%\w+%|>\s*nul\b|\bset\s+\"?\w+=|\berrorlevel\b", re.IGNORECASE)
 
 
 def begins(text: str) -> bool:
-    """Whether a command begins the text."""
     return COMMAND.match(text.strip().removeprefix("@")) is not None
 
 
 def changing(text: str) -> list[str]:
-    """The names of the commands that change something, wherever they stand in a text."""
+    """Return the names of the state-changing commands anywhere in a text."""
     return [" ".join(name.lower().split()) for name in _CHANGING.findall(text)]
 
 
 def typed(line: str) -> bool:
-    """Whether a line could be typed: a command, a remark, or what only a shell understands."""
+    """Return whether a line is a command, a comment or other shell syntax."""
     return begins(line) or _OF_SHELLS.match(line) is not None
 
 
 def is_powershell(instruction: Instruction, *, variables: bool) -> bool:
-    """Whether PowerShell gets it; `variables`: the text has some of its own, which its programs may use too."""
+    """Return whether a command runs in PowerShell. `variables`: the ticket uses PowerShell variables."""
     if instruction.powershell is not None:
         return instruction.powershell
     if _POWERSHELL.search(instruction.text) is not None:

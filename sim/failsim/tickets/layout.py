@@ -1,4 +1,4 @@
-"""A text by its lines: what each is by its signs and its place, before anybody asks what it says."""
+"""Layout analysis: classify a ticket's lines by markup and position, before their wording is parsed."""
 
 from __future__ import annotations
 
@@ -18,31 +18,31 @@ from failsim.tickets.verbs import instructed
 
 CODE = re.compile(r"`([^`\n]+)`")
 RESTARTS = re.compile(r"\s*(?:shutdown(?:\.exe)?\s+[-/]|(?:Restart|Stop)-Computer\b)", re.IGNORECASE)
-"""What line by line is no command of the cluster; each line for itself has a shell that knows it."""
+"""A shutdown or restart. It needs the ticket reader, which picks a shell for each line."""
 
 _HOLDS = re.compile(r"\s*[A-Z][\w -]{1,24}?(?::\s+|\s{2,})\S")
-"""A field of a form with what it holds."""
+"""A form field with its value: `Impact: low`."""
 
 _WRAPS = re.compile(r".{60,}[^\s.:;!?]")
 _GOES_ON = re.compile(r"\s*(?!\w{1,3}[.)]\s)[a-z(]")
-"""A line as a mailer fills it, and how the next one begins."""
+"""A line that a mail program has wrapped (`_WRAPS`), and the start of its continuation."""
 
 _OPEN = re.compile(
     r".{40,}\b(?:a|an|and|are|as|at|be|by|called|for|from|has|have|if|in|into|is|key|me|my|named|of|on|or|our|than|that|the|then"
     r"|this|to|under|value|when|which|will|with|you|your)\s*",
     re.IGNORECASE,
 )
-"""A line that ends in the middle of a sentence, whatever comes behind it."""
+"""A line that ends in mid-sentence, regardless of the next line."""
 
 _LEADS_IN = re.compile(r"\b(?:type|run|execute|enter|issue|use|with|prompt|command)\b[^.]*\s\W?\Z", re.IGNORECASE)
 _ANSWER = 2
-"""Words that a command answers with at most on a line below it that is no table."""
+"""Maximum words in a command's one-line output."""
 _PLACE = 4
-"""Words that a text has at most which says where: `FIN01, FIN02`, `the active node`."""
+"""Maximum words in a location: `FIN01, FIN02`, `the active node`."""
 
 
 class Page:
-    """The lines are counted from 0."""
+    """A ticket's lines, with queries about their layout. Line numbers are 0-based."""
 
     def __init__(self, text: str) -> None:
         self.text = text
@@ -68,7 +68,7 @@ class Page:
 
     @cached_property
     def _has_sentences(self) -> bool:
-        """Whether there are sentences around commands, steps or fences; what a terminal shows is none."""
+        """Whether there is prose around commands, steps or fences. Terminal output does not count."""
         lines = self.lines
         pasted, has_command = any(map(PROMPT.match, lines)), any(map(begins, lines))
         if (pasted and _THERE.search(self.text)) or any(map(RESTARTS.match, lines)):
@@ -80,7 +80,7 @@ class Page:
         return any(_is_said(line, pasted=pasted, has_command=has_command) for line in lines)
 
     def at(self, line: int) -> str:
-        """A line without the blanks around it; empty where there is none."""
+        """Return a stripped line, or "" if it is out of range."""
         return self.lines[line].strip() if 0 <= line < len(self.lines) else ""
 
     def step(self, at: int) -> str:
@@ -96,12 +96,12 @@ class Page:
         return _typed_at(self.at(at)) is not None or FENCE.match(self.at(at)) is not None
 
     def clock(self, at: int) -> int | None:
-        """The time of day before a step, in minutes."""
+        """Return a step's time of day, in minutes."""
         found = re.match(r"\W*(?:at\s+)?([01]?\d|2[0-3]):([0-5]\d)\b", self.lines[at], re.IGNORECASE)
         return None if found is None else int(found[1]) * 60 + int(found[2])
 
     def number(self, line: int) -> int:
-        """The number of the step in which a line stands; 0: in none."""
+        """Return the number of the step that contains a line (1-based), or 0."""
         for text in reversed(self.lines[:line]):
             found = re.match(r"\s*(?:step\s+)?(\d{1,3})[.):]\s", text, re.IGNORECASE)
             if found is not None:
@@ -109,16 +109,16 @@ class Page:
         return 0
 
     def is_in_a_form(self, at: int) -> bool:
-        """Whether a line is a field with what it holds, above another one."""
+        """Return whether this line and the next are both form fields with values."""
         below = next((line for line in self.lines[at + 1 :] if line.strip()), "")
         return _HOLDS.match(self.lines[at]) is not None and _HOLDS.match(below) is not None
 
     def is_marked_heading(self, at: int) -> bool:
-        """Whether signs make a line a heading: `## ...`, a line of dashes below it."""
+        """Return whether markup makes a line a heading: `## ...`, or an underline."""
         return level(self.lines, at) > 0
 
     def is_heading(self, at: int) -> bool:
-        """Whether a line begins another part of the text."""
+        """Return whether a line starts a section, with or without markup."""
         line, behind = self.at(at), self.at(at + 1)
         short = line[:1].isupper() and len(line.split()) < 9 and not line.endswith(".")
         return self.is_marked_heading(at) or (short and not self.at(at - 1) and (not behind or line.endswith(":")))
@@ -127,26 +127,26 @@ class Page:
         return not any(line.strip() for line in self.lines[:at])
 
     def is_title(self, at: int) -> bool:
-        """Whether a line is a heading, or the first of the text with nothing below it."""
+        """Return whether a line is a marked heading, or the first line with a blank line below it."""
         said, first = self.at(at), self.is_first(at)
         alone = first and any(map(str.strip, self.lines[at + 1 :])) and not self.at(at + 1) and not self.is_marked(at)
         return self.is_marked_heading(at) or (alone and not said.endswith((".", ",")))
 
     def begins_a_part(self, at: int) -> bool:
-        """Whether signs make a line a step or a heading."""
+        """Return whether markup makes a line a step or a heading."""
         return self.is_marked(at) or level(self.lines, at) > 0
 
     def fence_end(self, at: int, sign: str) -> int:
-        """The line that closes a block of code, or the one behind the last."""
+        """Return the line that closes a code block, or the line count if none does."""
         lines = range(at + 1, len(self))
         return next((end for end in lines if self.lines[end].lstrip("> \t").startswith(sign)), len(self))
 
     def is_answer(self, at: int) -> bool:
-        """Whether a line is what the command right above it has printed: a word or two."""
+        """Return whether a line is one or two words of output from the command above it."""
         return PROMPT.match(self.lines[at - 1] if at else "") is not None and len(self.lines[at].split()) <= _ANSWER
 
     def paragraph(self, at: int, text: str) -> tuple[str, int]:
-        """A sentence that begins so with the lines in which it goes on, and the line behind it."""
+        """Return `text` joined with its continuation lines, and the next line number."""
         after = at + 1
         while after < len(self) and self._goes_on(after):
             text = f"{text} {self.at(after)}"
@@ -167,12 +167,12 @@ class Page:
         return outline(self.lines, prose=True)
 
     def end_of(self, at: int) -> int:
-        """The line behind all that belongs to what begins in a line: a section, a step, what a sentence leads to."""
+        """Return the line after the section, step or introduced block that starts at `at`."""
         parts = within(self.outline, at)
         return next((part.after for part in parts if part.first == at), parts[-1].after if parts else at + 1)
 
     def introduces(self, first: int, at: int) -> bool:
-        """Whether a line belongs to what another has introduced."""
+        """Return whether line `at` belongs to the block that line `first` introduces."""
         return at < self.end_of(first)
 
     def behind(self, at: int) -> str:
@@ -184,7 +184,7 @@ class Page:
 
     @cached_property
     def _ahead(self) -> list[int]:
-        """For each line the next, from itself, that is a command or a step."""
+        """For each line, the first command or step at or after it."""
         found = [len(self)] * (len(self) + 2)
         for at in reversed(range(len(self))):
             line = self.lines[at]
@@ -204,7 +204,7 @@ class Page:
 
 @lru_cache(16)
 def page_of(text: str) -> Page:
-    """Whoever reads a text, or changes it, has the same before him."""
+    """Return the cached layout, so that the parser and the fixer share it."""
     return Page(text)
 
 
@@ -216,7 +216,7 @@ def _typed_at(line: str) -> str | None:
 
 
 def spoken(text: str) -> list[str]:
-    """`Type: reg add ...`, `run "net stop x"`."""
+    """Return the command embedded in a sentence: `Type: reg add ...`, `run "net stop x"`."""
     for found in COMMAND.finditer(text):
         before = text[: found.start()]
         if found[0].lower().startswith("cluster ") and "/" not in text[found.start() :]:
@@ -228,12 +228,12 @@ def spoken(text: str) -> list[str]:
 
 
 def _only_where(before: str) -> bool:
-    """Whether what stands before a command says no more than where it is typed: `On DB1 (console) reg add ...`."""
+    """Return whether the text before a command is only a location: `On DB1 (console) reg add ...`."""
     words = re.findall(r"[\w'-]+", re.sub(r"\([^)]*\)", " ", before).lower())
     return len(words) <= _PLACE and words[:1] in (["on"], ["at"], ["from"])
 
 
-# --- whether a text is one that people read
+# --- prose detection
 
 _NAMED = re.compile(
     rf"\s*(?:[A-Za-z][\w-]+[>#]|\[[A-Za-z][\w-]+\])\s*(?={COMMAND.pattern})"
@@ -246,17 +246,17 @@ _NAMED = re.compile(
 _SPEAKS = re.compile(r"\W*[A-Z][a-z']+,?\s+(?:[a-z']+[,:]?\s+){2,}")
 _SENTENCE = re.compile(r"[\w'\u2019,.;:()/\"!?%&+\u2013-]+")
 _THERE = re.compile(r"\bPS HKLM:[^>\n]*>|>\s*(?:cd|chdir|sl|Set-Location|pushd|Push-Location)\s+['\"]?HKLM:", re.I)
-"""Whoever has gone to a key names its values alone: only the shell knows where that is."""
+"""A session located in a registry key. Only the interpreter can resolve its relative paths."""
 
 _HEADS = re.compile(r"\s*\w[\w .-]*(?:\([^)]*\))?\s*:\s*")
 """`DB2 (passive):` above commands."""
 
 _MORE = re.compile(r">>|More\?")
-"""What a shell prints before the rest of a command."""
+"""A continuation prompt."""
 
 _IN_BRACKETS = re.compile(r"\s*\([A-Z][^()$|{}]*\)\s*")
 _SHORT = re.compile(r"\s*[A-Z]\w+\b(?!-[A-Z])[^\\/%$={}|<>]*")
-"""A line that is no command, misspelt or not: `Ledger down.`"""
+"""A line that cannot be even a misspelled command: `Ledger down.`"""
 
 _BANNER = re.compile(
     r"\s*(?:Microsoft Windows|Windows PowerShell|PowerShell \d|Copyright|\(c\)|Install the latest|Try the new|Loading"
@@ -266,13 +266,13 @@ _BANNER = re.compile(
 _TELLS = re.compile(
     r"(?!The |WARNING|ERROR|Press|Do you|Value|There |Are you|For more|Type )[A-Z][\w']+,?(?: [\w',-]+){5,}[.!?]\s*"
 )
-"""A sentence below a prompt, unlike what programs print."""
+"""A sentence below a prompt that does not look like program output."""
 
 
 def _is_said(line: str, *, pasted: bool, has_command: bool) -> bool:
-    """Whether a line is a step, a sentence or the like. `pasted`: there are prompts; `has_command`: bare ones."""
+    """Return whether a line is prose. `pasted`: the text has prompts. `has_command`: it has bare commands."""
     mark, bare, words = MARK.match(line), not pasted and not typed(line), line.split()
-    least = 3 if has_command else 6  # what has no command at all is a letter, or a command misspelt
+    least = 3 if has_command else 6  # text without commands is either a letter or a misspelled command
     return bool(
         (has_command and not pasted and _HEADS.fullmatch(line))
         or (pasted and not (begins(line) or PROMPT.match(line) or echoes(line) or _MORE.match(line)) and _hides(line))
@@ -291,12 +291,12 @@ def _hides(line: str) -> bool:
 
 
 def _speaks_first(lines: Sequence[str]) -> bool:
-    """Whether something is said before the first prompt, besides what a shell shows when it starts."""
+    """Return whether there is prose before the first prompt, apart from a shell's banner."""
     first = next(place for place, line in enumerate(lines) if PROMPT.match(line))
     return any(re.search(r"[A-Za-z]{2}", line) and not (_BANNER.match(line) or typed(line)) for line in lines[:first])
 
 
 def _edits(lines: Sequence[str]) -> bool:
-    """Whether somebody goes to a key and changes something there."""
+    """Return whether the lines describe a registry edit in prose."""
     editor = Editor()
     return any(editor.edit(instructed(line)) for line in lines)

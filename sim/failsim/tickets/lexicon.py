@@ -1,13 +1,12 @@
-"""The verbs of change procedures: a clause that has none of them has nothing done to a cluster that is understood.
+"""Verb lists for change procedures. A clause without one of these verbs is not recognized as a cluster action.
 
-Data alone. A verb stands here as an instruction has it, and `verbs` makes its other forms.
+Verbs are in their base form; `verbs` derives the other forms.
 """
 
 from __future__ import annotations
 
 
 def words_of(text: str) -> frozenset[str]:
-    """The words of a list."""
     return frozenset(text.split())
 
 
@@ -15,7 +14,7 @@ RUNS = words_of("""
     boot bounce bring cycle disconnect drain evict fail failover flip halt join kill move pause power reboot recycle
     relocate restart resume shift shut shutdown start stop suspend swap switch take terminate transfer turn unplug
 """)
-"""What is done to something that runs: it is started, stopped or moved."""
+"""Verbs that start, stop or move something."""
 
 CHANGES = words_of("""
     adapt add adjust alter amend apply bump change clear configure convert copy correct create decrease delete
@@ -23,7 +22,7 @@ CHANGES = words_of("""
     put raise rebuild reconfigure recreate reduce register reinstall remove rename repair replace reset restore
     revert roll run set toggle undo uninstall update upgrade
 """)
-"""What is done to what something is set up with."""
+"""Verbs that change configuration."""
 
 IRREGULAR = {
     "bring": ("brought",),
@@ -49,7 +48,7 @@ IRREGULAR = {
         "undone",
     ),
 }
-"""Their past forms."""
+"""Irregular past forms."""
 
 DOUBLED = words_of("flip put reset run set shut stop swap unplug")
 """Those that double their last letter: `stopped`."""
@@ -57,4 +56,4 @@ DOUBLED = words_of("flip put reset run set shut stop swap unplug")
 ABBREVIATED = words_of("""
     a.m approx bldg ca dep dept dr e.g excl ext i.e incl inkl max min mr mrs ms nr p.m p.s prof resp st tel vs
 """)
-"""Words behind which a full stop ends no sentence."""
+"""Abbreviations, whose period does not end a sentence."""

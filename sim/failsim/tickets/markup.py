@@ -1,4 +1,4 @@
-"""The lines of a text as everybody writes them: without what a mailer, a wiki or a web page puts around them."""
+"""Normalization of mail, wiki and HTML markup into plain lines."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _WIKI = re.compile(r"'''|^h[1-6]\.\s|\{\{[^{}\n]+\}\}|^\s*\{(?:code|noformat)\b"
 
 
 FENCE = re.compile(r"\s*(?:>\s*)?(```+|~~~+)\s*([\w+-]*)")
-"""The line that opens or closes a block of code, and what it says of the language."""
+"""A line that opens or closes a code block, and its language tag."""
 
 MARK = re.compile(
     r"""\s*(?:>\s+)*(?:
@@ -31,7 +31,7 @@ MARK = re.compile(
     )+""",
     re.IGNORECASE | re.VERBOSE,
 )
-"""What stands before a step: its number, a bullet, a box to tick, the time of day."""
+"""The prefix of a step: a number, bullet, checkbox or time of day."""
 
 _HEADING = re.compile(
     r"(#{1,6})\s+\S|h([1-6])\.\s|(?P<equals>={2,6})[^=]+=+\Z"
@@ -43,7 +43,7 @@ UNDERLINED = {"=": 7, "-": 8, "~": 8, "*": 8}
 
 _ITEM = r"\s*(?:(?:[-*+\u2022]|\d{1,3}[.):])\s+)?"
 _REMARK = re.compile(rf"{_ITEM}(?://(?!\S*/)|rem\b|<!--.*-->\s*\Z|#(?=[A-Za-z]))", re.IGNORECASE)
-"""`// Tom has done so already`, also behind the number of a step."""
+"""A comment such as `// Tom has done so already`, possibly after a step number."""
 
 _HASH = re.compile(rf"{_ITEM}#\s+(?P<rest>\S.*)")
 
@@ -55,7 +55,7 @@ PLACED = re.compile(
     r"(?:\W+(?:only|please))?\W*",
     re.IGNORECASE,
 )
-"""`## DB2`, `rem on DB2`: whoever types what stands below it does so there."""
+"""A comment that names the node for the commands below it: `## DB2`, `rem on DB2`."""
 
 
 def overlong(text: str) -> dict[int, str]:
@@ -64,7 +64,7 @@ def overlong(text: str) -> dict[int, str]:
 
 
 def lines_of(text: str) -> list[str]:
-    """The lines, without the signs that a mailer puts before what is quoted, and a wiki's own signs as everybody's.
+    """Return the lines without mail quoting, and with wiki markup converted to Markdown.
 
     Comments and `overlong` lines become empty lines.
     """
@@ -80,7 +80,7 @@ def lines_of(text: str) -> list[str]:
 
 
 def _without_remarks(lines: list[str]) -> list[str]:
-    """The lines with empty ones in place of remarks, but for those of the scripts between fences."""
+    """Blank out comments, except in code blocks."""
     hashes = _hashes_remark(lines)
     found, inside = [], False
     for line in lines:
@@ -93,7 +93,7 @@ def _without_remarks(lines: list[str]) -> list[str]:
 
 
 def _hashes_remark(lines: list[str]) -> bool:
-    """Whether `# ...` is a remark: elsewhere it is a heading, or one of the steps that a list has."""
+    """Return whether `# ...` marks comments in this text, rather than headings or list items."""
     said = [line for line in lines if line.strip()]
     hashes = [_HASH.match(line) for line in said]
     steps = any(one and other for one, other in pairwise(hashes))
@@ -102,11 +102,11 @@ def _hashes_remark(lines: list[str]) -> bool:
 
 
 _COLUMNS = 3
-"""So many columns a table with semicolons has at least."""
+"""Minimum columns in a semicolon-separated table."""
 
 
 def _listed(lines: list[str]) -> list[str]:
-    """The lines; a list that a spreadsheet has written, with semicolons, as a table."""
+    """Convert a semicolon-separated spreadsheet export to a Markdown table."""
     rows = [next(csv.reader([line], delimiter=";"), []) for line in lines if line.strip()]
     if len(rows) < 2 or len(rows[0]) < _COLUMNS or {len(row) for row in rows} != {len(rows[0])}:
         return lines
@@ -117,7 +117,7 @@ def _listed(lines: list[str]) -> list[str]:
 
 
 def _tables(lines: list[str]) -> list[str]:
-    """The lines, tables whose rows have no sign at their ends with them."""
+    """Add the outer `|` to table rows that lack it."""
     lines = _listed(lines)
     for rule in [at for at, line in enumerate(lines) if re.fullmatch(r"\s*:?-{2,}:?\s*(?:\|\s*:?-{2,}:?\s*)+", line)]:
         for at in [rule - 1, *range(rule, len(lines))]:
@@ -129,7 +129,7 @@ def _tables(lines: list[str]) -> list[str]:
 
 
 def _wiki(line: str) -> str:
-    """`# step`, `{{command}}` and `{code}`, as Jira and Confluence write them; '''bold''' of a MediaWiki."""
+    """Convert Jira and Confluence markup (`# step`, `{{command}}`, `{code}`) and MediaWiki bold to Markdown."""
     if re.match(r"\s*\{(?:code|noformat)\b[^}]*\}\s*\Z", line):
         return "```"
     line = re.sub(r"\A\s*[#*]+\s+(?=\S)", "- ", line)
@@ -137,7 +137,7 @@ def _wiki(line: str) -> str:
 
 
 def level(lines: Sequence[str], at: int) -> int:
-    """How deep signs make a line a heading; 0: it is none. What is bold, or in capitals, stands below all others."""
+    """Return a line's heading level, or 0. Bold and all-caps headings rank lowest."""
     underline = _UNDERLINE.match(lines[at + 1]) if at + 1 < len(lines) and re.match(r"\s*\w", lines[at]) else None
     if underline is not None:
         return UNDERLINED[underline[1]]
@@ -149,7 +149,7 @@ def level(lines: Sequence[str], at: int) -> int:
 
 
 def cells_of(line: str) -> list[str]:
-    """What stands in a row of a table, if the line is one."""
+    """Return the cells of a table row; empty if the line is not one."""
     line = line.strip()
     if (line.startswith("|") and line.endswith("|") and len(line) > 2) or line.count("\t") > 1:
         return [_bare(cell.strip()) for cell in re.split(r"\s*\|\s*|\t+", line.strip("|"))]
@@ -158,6 +158,6 @@ def cells_of(line: str) -> list[str]:
 
 
 def _bare(cell: str) -> str:
-    """A cell that is code, or bold, as a whole: its text."""
+    """Strip code or bold markup that wraps a whole cell."""
     whole = re.fullmatch(r"(\*{1,2}|`+)\s*(.*?)\s*\1", cell)
     return cell if whole is None or whole[1][0] in whole[2] else whole[2]

@@ -74,7 +74,7 @@ def _output(page: Page, names: Names, understood: Collection[int], told: Collect
 
 
 def _resemblances(page: Page, typed: Sequence[Instruction], talk: Sequence[Said]) -> Iterator[tuple[int, str]]:
-    """The lines with something like a changing command that is not run. `Notes.account` deals with exact commands."""
+    """Yield the lines that resemble a changing command but are not run. `account` handles exact commands."""
     every, ignored = "\n".join(each.text for each in typed), {each.line for each in talk}
     for at, line in enumerate(map(str.strip, page.lines)):
         prompt = PROMPT.match(line)

@@ -1,4 +1,4 @@
-"""On which nodes a sentence has something done."""
+"""Parser for the nodes on which a sentence's instruction runs."""
 
 from __future__ import annotations
 
@@ -27,32 +27,32 @@ _DONE_THERE = re.compile(
     r"|(?:in|under|below)\W+(?:the\s+)?(?:registry\s+)?(?:key\W+)?HK(?:LM|EY_\w+))\b",
     re.IGNORECASE,
 )
-"""How a sentence begins that has something done somewhere, unlike one that only tells."""
+"""The start of an instruction, as opposed to a statement."""
 
 _GOES = re.compile(
     r"\W*(?:so\s+)?(?:\w+(?:'\w+)?\s+){0,4}(?:log(?:ged|s|ging)?|connect(?:ed|s|ing)?|sign(?:ed|s|ing)?|rdp|ssh)\s+(?:on|in|to)\b",
     re.IGNORECASE,
 )
-"""Somebody comes to a machine: `I'm still logged on to DB2`."""
+"""A logon: `I'm still logged on to DB2`."""
 
 _FIRST = re.compile(
     r"\W*(?:(?:when|whenever|once|after|before|as|if|while|with|in|for|since|because|now|to|by|until)\b[^,:]*,\s*)+(?=\w)",
     re.IGNORECASE,
 )
-"""What a sentence says before it says where: `Once it is online, log on to DB2`."""
+"""A subordinate clause before the location: `Once it is online, log on to DB2`."""
 
 _CHECKED = re.compile(
     r"\b(?:(?:make sure|ensure)|(?:check|confirm|verify|note)\s+(?:that|whether|the))\s(?![^,:]*\b(?:you|we|to)\b)"
     r"(?=[^,:]*\b(?:is|are|runs|owns|hosts|has)\b)[^,:]*",
     re.IGNORECASE,
 )
-"""`Make sure the role is on DB1` takes nobody there."""
+"""A check, which does not change the current node: `Make sure the role is on DB1`."""
 
 _USUALLY = re.compile(r"\b(?:normally|usually)\s+[\w-]+", re.IGNORECASE)
-"""`The active node (normally DB1)` is the active one, whichever that is."""
+"""In `the active node (normally DB1)`, the name is ignored."""
 
 _MOVES = re.compile(r"\b(?:move\w*|fail\w*\s*over|switch\w* over|drain|evict)\b", re.IGNORECASE)
-"""What names a node as a goal."""
+"""Verbs for which a node is the destination or object, not the location."""
 
 _MACHINE = r"(?:nodes?|servers?|machines?|hosts?|members?)"
 _ALL = re.compile(
@@ -81,7 +81,7 @@ _EXCEPT = re.compile(
     re.IGNORECASE,
 )
 _SOME = re.compile(rf"\b(?:a|the|that|this|it)\s+(?:[\w-]+\s+)?{_MACHINE}\b", re.IGNORECASE)
-"""A machine that is named by something that nobody knows here."""
+"""A machine that cannot be identified: `the billing server`."""
 
 _CALLED = re.compile(
     rf"{_FILLING}(?:on|(?:log on|rdp|connect) to)\s+"
@@ -111,18 +111,18 @@ _FIELD = re.compile(
     r"(?P<where>\w(?:[^:]*\w)?)\W*",
     re.IGNORECASE,
 )
-"""`Affected CI: DB2`: a form says where."""
+"""A form field that gives the location: `Affected CI: DB2`."""
 _SHORT = 4
-"""Words that such a field holds at most."""
+"""Maximum words in such a field."""
 
 
 def is_place(word: str) -> bool:
-    """Whether a form that says it says where."""
+    """Return whether a form label introduces a location."""
     return word.lower() in _WHERE.split("|")
 
 
 def nodes_of(sentence: str, names: Names) -> tuple[str, ...]:
-    """The nodes on which it, and what follows it, is done; none: it does not say."""
+    """Return the nodes on which this sentence and the following steps run; empty if it names none."""
     first = _FIRST.match(sentence)
     if first is not None:
         sentence = sentence[first.end() :]
@@ -169,12 +169,12 @@ def nodes_of(sentence: str, names: Names) -> tuple[str, ...]:
 
 
 def by_role(text: str) -> bool:
-    """Whether a text names a node by what it hosts, or does not."""
+    """Return whether a text identifies a node as the owner or as a passive node."""
     return bool(_OWNER.search(text) or _OTHER.search(text))
 
 
 def _are_listed(text: str, nodes: tuple[str, ...]) -> bool:
-    """Whether each of the nodes is meant, `DB1 and DB2`, unlike `DB1 or DB2` and `on DB2, to match DB1`."""
+    """Return whether all nodes are meant (`DB1 and DB2`), unlike `DB1 or DB2` or `on DB2, to match DB1`."""
     text = text.lower()
     places = sorted((text.find(node.lower()), len(node)) for node in nodes)
     gaps = (text[start + length : end] for (start, length), (end, _) in pairwise(places))
@@ -183,14 +183,14 @@ def _are_listed(text: str, nodes: tuple[str, ...]) -> bool:
 
 
 def _is_stranger(sentence: str, names: Names) -> bool:
-    """Whether a sentence that names no node has a name like theirs: `on DB3`, where there are DB1 and DB2."""
+    """Return whether a sentence has a name that only resembles a node's: `on DB3`, given DB1 and DB2."""
     stems = {node.lower().rstrip("0123456789") for node in names.nodes}
     alike = re.findall(r"\b(?:on|to|at)\s+(([\w-]+?)(?<!\d)\d+)\b", sentence.lower())
     return any(stem in stems and find(name, names.nodes) is None for name, stem in alike)
 
 
 def _others(sentence: str, names: Names, count: int) -> tuple[str, ...]:
-    """So many nodes that do not host what a sentence is about."""
+    """Return placeholders for `count` nodes that do not own the sentence's role or resource."""
     numbers = ("", *(f" {place}" for place in range(2, count + 1)))
     return tuple(f"{OTHER[:-1]}{number}>{_whose(sentence, names)}" for number in numbers[:count])
 
@@ -202,21 +202,20 @@ def _lists(brackets: str, names: Names) -> bool:
 
 
 def _mentioned(text: str, names: Names) -> tuple[str, ...]:
-    """The nodes whose names stand in a text."""
     return tuple(
         node for node in names.nodes if re.search(rf"(?<![\w\\-]){re.escape(node)}(?![\w-])", text, re.IGNORECASE)
     )
 
 
 def _whose(sentence: str, names: Names) -> str:
-    """The role or the resource by which a node is named; empty: the sentence does not say."""
+    """Return ` of NAME` for the role or resource that identifies a node, or ""."""
     things = (word.name for word in tokens(sentence, names) if isinstance(word, Thing) and word.kind != "Node")
     name = next(things, "")
     return f" of {name}" if name else ""
 
 
 def labelled(text: str, names: Names) -> tuple[tuple[str, ...], str] | None:
-    """`Server DB2: run ...`, `Ines (DB1): ...`: the nodes of what stands behind the colon, and that."""
+    """Split `Server DB2: run ...` or `Ines (DB1): ...` into the nodes and the text after the colon."""
     found = _LABEL.match(text)
     if found is None or not found["rest"]:
         return None
@@ -234,7 +233,7 @@ _BESIDE = words_of("node server host machine where place location please now it 
 
 
 def only_says_where(text: str, names: Names) -> bool:
-    """Whether a part of a sentence names a node and says no more than that somebody goes there: `Then, on DB2`."""
+    """Return whether a clause only names a location: `Then, on DB2`."""
     words = [word for word in tokens(text, names) if re.search(r"\w", str(word))]
     things = [word for word in words if isinstance(word, Thing)]
     hosting = _HOSTING if _OWNER.search(text) else frozenset()
@@ -246,7 +245,7 @@ def only_says_where(text: str, names: Names) -> bool:
 
 
 _HOSTING = words_of("that which currently owns hosts hosting owner role group resource instance normally usually")
-"""What is said besides of the node that hosts something."""
+"""Words that describe an owner node."""
 
 _GOING = words_of("""
     only just step then next first log connect rdp ssh open sign go run type enter execute to into in and a an with your
@@ -257,7 +256,7 @@ _GOING = words_of("""
 
 
 def _alone(sentence: str, names: Names) -> tuple[str, ...]:
-    """The node of a line that says no more than its name: `FIN02`, `Place: FIN02.`, `FIN02 it is.`"""
+    """Return the node of a line that only gives its name: `FIN02`, `Place: FIN02.`, `FIN02 it is.`"""
     words = [word for word in tokens(re.sub(r"\([^)]*\)", " ", sentence), names) if re.search(r"\w", str(word))]
     things = [word for word in words if isinstance(word, Thing)]
     alone = (

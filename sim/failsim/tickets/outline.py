@@ -1,9 +1,9 @@
-"""What belongs together in a procedure's text: sections, steps, tables, blocks of code and statements, one in another.
+"""Outline tree of a procedure: nested sections, steps, tables, code blocks and statements.
 
-A part is what a person would move: a step with all that is written below its number, a command with its remark, its
-check and what it printed, a block of code with the line that leads to it, `if` with its `else`.
+An item is a unit that a person would move: a step with its body, a command with its comment, error check and output,
+a code block with its introduction, or `if` with its `else`.
 
-Holds:    the parts of a block follow each other and share no line; between them there are blank lines alone.
+Holds:    the items of a block are consecutive and share no line; only blank lines separate them.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ NUMBER = re.compile(
     r"(\d{1,3}(?:\.\d{1,2})+(?=[.):]?\s)|(?:\d{1,3}|[a-h]|[ivx]{1,4})(?=[.):](?:\s|\Z)|\s*\||\s+[-\u2013]\s))",
     re.IGNORECASE,
 )
-"""What stands before the number of a step, and the number."""
+"""A step's prefix and its number: `## Step ` and `3`."""
 
 TIME = re.compile(r"([^`\\]{0,24}?)(?<![\d:])(\d{1,2}:\d{2})(?![\d:])")
 ORDER = re.compile(r"(\W{0,8})(First(?:ly)?|Then|Next|After that|Finally|Lastly)(?=,?\s)")
@@ -31,18 +31,18 @@ _FILE = re.compile(r"\s*(?:Windows Registry Editor|REGEDIT4|\[-?HKEY_|\"[^\"]+\"
 
 _RULE = re.compile(r"[\s|:]*(?:[-=~*_]{3,}[\s|:+]*)+\Z")
 _COLUMNS = re.compile(r"\s*-{2,}(?:\s+-{2,})*\s*\Z")
-"""What PowerShell prints below the names of columns."""
+"""The dashes that PowerShell prints below column headers."""
 
 _LEADS, _GOES_ON_BELOW = re.compile(r".*:\W*\Z"), re.compile(r".*\w\Z")
 _CODE = re.compile(
     r"\s*(?:\$\w|[A-Z][a-z]+-[A-Z]\w+(?:\s|\Z)|(?:reg|cluster|sc|net)(?:\.exe)?\s|(?:if|foreach|for|try|while)\s*[({])"
 )
 _ENDS = re.compile(r"[.:;!?)]\W*\Z|\breg(?:\.exe)?\s+\w+\s+\W*HK|\b[A-Z][a-z]+-[A-Z]\w+\s|\bcluster(?:\.exe)?\s.*/")
-"""What ends a sentence, or is a command and has no further line."""
+"""The end of a sentence, or a command; neither continues on the next line."""
 
 PRINTS = re.compile(r"\s*(?:echo|Write-(?:Host|Output|Verbose))\s+[\"']?\w+ing\b", re.IGNORECASE)
 _REMARK = re.compile(rf"\s*(?:#(?!requires|region|endregion)|rem\b|::)|{PRINTS.pattern}", re.IGNORECASE)
-"""What says what the next line does; one that prints it says so in such words: `echo Stopping the relay`."""
+"""A comment on the next line, or a progress message such as `echo Stopping the relay`."""
 
 _GOES_ON = re.compile(r"\s*(?:else|elseif|catch|finally|until|while)\b", re.IGNORECASE)
 _CHAINED = re.compile(r"\s*(?:\}\s*)?(?:if|else|elseif|try|catch|do)\b", re.IGNORECASE)
@@ -50,7 +50,7 @@ _CHECKS = re.compile(
     r"\s*(?:if\s+(?:not\s+)?errorlevel\b|if\s+(?:not\s+)?[\"']?[%!]errorlevel[%!]|if\s*\(\s*(?:\$LASTEXITCODE\b|-not\s+\$\?|!\s*\$\?))",
     re.IGNORECASE,
 )
-"""What looks whether the command above it has worked."""
+"""An error check for the previous command."""
 
 _SAME = re.compile(r"(?:and\s+|then\s+)*(?:(?:do\s+)?the\s+same|same|ditto|likewise|repeat\s+(?:this|it|that))\b", re.I)
 _WAITS = re.compile(
@@ -61,16 +61,16 @@ _WAITS = re.compile(
 _DURING = re.compile(r"(?:then\s+|and\s+)*(?:while|as\s+long\s+as|during)\b", re.I)
 
 _REFERS = {"waits": _WAITS, "same": _SAME, "stays": _DURING}
-"""How a step begins that counts on what stands before it."""
+"""Openings of a step that depends on the previous one."""
 
 Block = tuple["Part", ...]
 
 
 class Part(Struct, frozen=True):
-    """Its first line and the one behind it, from 0, and the blocks in it.
+    """The lines from `first` up to `after` (0-based, exclusive), and their nested blocks.
 
-    `waits`: for what the part before it does. `same`: it has that done elsewhere, and means nothing without it.
-    `stays`: it says when it is to be done.
+    `waits`: it waits for the previous item. `same`: it repeats that item elsewhere, and is meaningless without it.
+    `stays`: it states when it must run.
     """
 
     first: int
@@ -81,17 +81,17 @@ class Part(Struct, frozen=True):
     stays: bool = False
 
     def has(self, line: int) -> bool:
-        """Whether a line is in it."""
+        """Return whether the item contains a line."""
         return self.first <= line < self.after
 
 
 def outline(lines: Sequence[str], *, prose: bool) -> Block:
-    """The parts of a text: of a script, or of one that has sentences."""
+    """Return the top-level items of a script, or of a text with prose."""
     return (_prose if prose else _code)(lines, 0, len(lines))
 
 
 def around(block: Block, numbers: Collection[int]) -> Block:
-    """The smallest block in which all of these lines are."""
+    """Return the smallest block that contains all of these lines."""
     for part in block:
         for inner in part.blocks:
             if all(any(each.has(number) for each in inner) for number in numbers):
@@ -100,7 +100,7 @@ def around(block: Block, numbers: Collection[int]) -> Block:
 
 
 def within(block: Block, line: int) -> list[Part]:
-    """The parts in which a line is, the largest first."""
+    """Return the items that contain a line, outermost first."""
     for part in block:
         if part.has(line):
             return [part, *(deeper for inner in part.blocks for deeper in within(inner, line))]
@@ -128,7 +128,7 @@ def _code(lines: Sequence[str], first: int, after: int) -> Block:
         parts.append(Part(begun, end, blocks))
         at = end
     if len(remarked) == 1 and (remarked == [0] or PRINTS.match(_bare(lines[parts[remarked[0]].first]))):
-        place = remarked[0]  # it is about all that follows
+        place = remarked[0]  # the comment covers everything that follows
         head = parts[place]
         at = next(at for at in range(head.first, head.after) if not _REMARK.match(_bare(lines[at])))
         parts[place : place + 1] = [Part(head.first, at), Part(at, head.after, head.blocks)]
@@ -142,7 +142,7 @@ def _bare(line: str) -> str:
 
 
 def _statement(lines: Sequence[str], first: int, limit: int) -> tuple[int, tuple[Block, ...]]:
-    """The line behind a statement, and the blocks in it."""
+    """Return the line after a statement, and its nested blocks."""
     depth, at, opened = 0, first, -1
     blocks: list[Block] = []
     while at < limit:
@@ -171,14 +171,14 @@ def _statement(lines: Sequence[str], first: int, limit: int) -> tuple[int, tuple
 
 
 def _behind_text(lines: Sequence[str], at: int, limit: int) -> int:
-    """The last line of a text over several lines that begins in a line, or that line."""
+    """Return the last line of the here-string or block comment that starts at `at`, or else `at`."""
     line = lines[at].rstrip()
     ends = "#>" if "<#" in line and "#>" not in line else {"@'": "'@", '@"': '"@'}.get(line[-2:])
     return at if ends is None else next((number for number in range(at + 1, limit) if ends in lines[number]), at)
 
 
 def _depths(line: str, depth: int) -> tuple[int, int]:
-    """How many blocks are open at the least within a line, and behind it."""
+    """Return the minimum nesting depth within a line, and the depth after it."""
     lowest = depth
     for sign in re.sub(r"\"[^\"]*\"|'[^']*'|#.*|\^[(){}]", "", line):
         depth += (sign in "{(") - (sign in "})")
@@ -205,7 +205,7 @@ def _prose(lines: Sequence[str], first: int, after: int) -> Block:
 
 
 def _passage(lines: Sequence[str], at: int, limit: int) -> Part:
-    """What begins in a line."""
+    """Return the item that starts at line `at`."""
     line = lines[at]
     deep = level(lines, at)
     if deep:
@@ -229,14 +229,14 @@ def _passage(lines: Sequence[str], at: int, limit: int) -> Part:
         return Part(at, end, blocks)
     end = at + 1
     while end < limit and lines[end].strip() and len(lines[end - 1]) > 60 and not _ENDS.search(lines[end - 1]):
-        end += 1  # the sentence goes on
+        end += 1  # the sentence continues
     return Part(at, end)
 
 
 def _led(lines: Sequence[str], at: int, limit: int) -> Part | None:
-    """A line that ends with a colon and what it leads to: a block of code, what is indented below it, or the next.
+    """Return a line that ends in a colon, together with the code block, indented text or lines after it.
 
-    So does a sentence that does not end before a command: `then on NODE1`.
+    An unfinished sentence before a command counts too: `then on NODE1`.
     """
     following = next((number for number in range(at + 1, limit) if lines[number].strip()), limit)
     if following > at + 2 or following == limit or is_marked(lines[following]) or _ENDS.search(lines[at].rstrip(": ")):
@@ -272,7 +272,7 @@ def _fenced(lines: Sequence[str], first: int, fence: int, limit: int) -> Part:
 
 
 def _row_end(lines: Sequence[str], at: int, limit: int) -> int:
-    """Behind a row and those that go on with it: their first cell is empty."""
+    """Return the line after a table row and its continuation rows, whose first cell is empty."""
     cell = 1 if lines[at].lstrip().startswith("|") else 0
     end = at + 1
     while end < limit and "|" in lines[end] and not _RULE.match(lines[end]) and not lines[end].split("|")[cell].strip():
@@ -281,7 +281,7 @@ def _row_end(lines: Sequence[str], at: int, limit: int) -> int:
 
 
 def _step_end(lines: Sequence[str], at: int, limit: int) -> int:
-    """Behind a step and all that is written below its number."""
+    """Return the line after a step and its body."""
     here, fenced = _indent(lines[at]), False
     end = at + 1
     while end < limit:
@@ -297,7 +297,7 @@ def _step_end(lines: Sequence[str], at: int, limit: int) -> int:
 
 
 def _section_end(lines: Sequence[str], first: int, limit: int, deep: int) -> int:
-    """Behind what stands below a heading: before the next that is not below it."""
+    """Return the line after a section, which ends at the next heading of the same or a higher rank."""
     fenced = False
     for number in range(first, limit):
         if FENCE.match(lines[number]):
@@ -308,7 +308,7 @@ def _section_end(lines: Sequence[str], first: int, limit: int, deep: int) -> int
 
 
 def _trimmed(lines: Sequence[str], first: int, end: int) -> int:
-    """The end without the blank lines before it."""
+    """Move `end` back over trailing blank lines."""
     while end > first and not lines[end - 1].strip():
         end -= 1
     return end

@@ -1,4 +1,4 @@
-"""A terminal that is pasted into a ticket: what was typed behind its prompts, and what it showed."""
+"""Handling of terminal sessions that are pasted into a ticket: prompts, commands and output."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from failsim.tickets.node_mentions import OUTSIDE
 
 
 class Pasted:
-    """`shown`: there was a prompt; `asked`: on which machine that is; `key`: in which key somebody is there."""
+    """Session state. `shown`: a prompt was seen. `asked`: a host name query came last. `key`: the current key."""
 
     def __init__(self, notes: Notes) -> None:
         self.notes, self.page, self.names = notes, notes.page, notes.names
@@ -23,12 +23,12 @@ class Pasted:
         self.key = ""
 
     def named_prompt(self, text: str) -> re.Match[str] | None:
-        """`NODE1> reg add ...`: a prompt that is nothing but a node's name."""
+        """Match a prompt that is only a node's name: `NODE1> reg add ...`."""
         found = re.match(rf"({'|'.join(map(re.escape, self.names.nodes))})\s*[>#]\s*", text, re.IGNORECASE)
         return found if found is not None and begins(text[found.end() :]) else None
 
     def prompt(self, at: int, text: str) -> None:
-        """What stands behind a prompt, which may name its node."""
+        """Record the command after a prompt, which may name its node."""
         prompt = PROMPT.match(text)
         assert prompt is not None
         self.shown = True
@@ -40,7 +40,7 @@ class Pasted:
         self.notes.take(at, typed, None if node is None else (node,), powershell="PS" in shown.upper().split())
 
     def output(self, at: int) -> int:
-        """Take what a terminal shows; answers with the line behind it."""
+        """Handle terminal output, and return the next line number."""
         line = self.page.at(at)
         if not line or PROMPT.match(line) is not None:
             return at

@@ -1,12 +1,12 @@
-r"""Reads a text with prose from top to bottom: the commands in it, each with its line and the nodes where it is typed.
+"""Entry point of the ticket parser: extract each command from prose, with its line and its nodes.
 
-Knows:    numbered steps, bullets, times and tables before a command; fences, indented blocks and `code` in a sentence;
-          "on both nodes", "log on to SQLN2", "repeat this on the other node"; what is done in a window.
-Not run:  what a plan has for the case that it fails ("Rollback", "If the service does not start, ...").
-Told:     an instruction that could change a registry, a service or the cluster and is not understood (`Left`).
-Never:    a command that changes something, outside of a remark, is neither run, told nor listed (`Notes.account`).
+Supports: numbered steps, bullets, times and tables; fenced, indented and inline code; GUI actions;
+          "on both nodes", "log on to SQLN2", "repeat this on the other node".
+Skipped:  contingency plans ("Rollback", "If the service does not start, ...").
+Reported: an instruction that is not understood and could change a registry, a service or the cluster (`Unparsed`).
+Never:    a changing command outside a comment is neither run, reported nor listed (`TicketContext.account`).
 
-A pure function of the text and the cluster's names; it reads English.
+The result is a pure function of the text and the cluster's names. Only English is supported.
 """
 
 from __future__ import annotations
@@ -43,10 +43,10 @@ from failsim.tickets.terminal_output import echoes
 
 _POWERSHELL, _CMD = ("powershell", "ps1", "posh", "ps", "pwsh"), ("cmd", "bat", "batch", "dos", "dosbatch")
 _DATA = ("json", "xml", "yaml", "ini", "output")
-"""What a fence says of its language."""
+"""Language tags of code blocks that contain data."""
 
 _SPEAKER = re.compile(r"@?([A-Z][a-z]+)(?:,?\s+(?:\w+day,?\s+)?\d{1,2}:\d\d(?::\d\d)?(?::|\s)\s*|:\s+|\s{3,})(?=\S)")
-"""`Bea: fail back to DB1`, `Bea 10:04  done`: who does it, or says it."""
+"""A speaker's name: `Bea: fail back to DB1`, `Bea 10:04  done`."""
 
 _BEHIND = re.compile(
     r"(?<!\s)\s+(?:\((?:on\s+)?(?=[\w-]+\))|(?:#|&\s*rem)\s+(?:run\s+)?on\s+)([\w-]+)\)?\s*\Z", re.IGNORECASE
@@ -58,21 +58,21 @@ _CHAT = re.compile(r"\s*\[\d{1,2}:\d{2}(?::\d{2})?\]\s+[\w.-]+(?:\s\w+)?:\s+")
 _WRAPPED = re.compile(r"\s*(?:/[a-z]{1,4}\b|-(?-i:[A-Z])[a-z]+\s)", re.IGNORECASE)
 _NUMBERED = re.compile(r"([\s|]*(?:step\s+)?)(\d{1,3})(?:[.):]\s|\s*\|)", re.IGNORECASE)
 _HALF_A_DAY = 12 * 60
-"""A step that comes earlier by more is one of the next day."""
+"""A step whose time is earlier by more than this belongs to the next day."""
 
 
 def read(
     text: str, names: Names, tree: KeyTree = EMPTY, files: Mapping[str, int] = MappingProxyType({})
 ) -> Reading | None:
-    """What the text has typed, in order; None: it has no prose, and is typed as it stands.
+    """Parse a ticket. Return None if it has no prose and can run as it is.
 
-    `tree`: HKEY_LOCAL_MACHINE as it stands, whose names a sentence may use. `files`: where those in it began.
+    `tree`: the current HKEY_LOCAL_MACHINE, whose names sentences may use. `files`: the first line of each inline file.
     """
     return _read(text, names, tree, tuple(files.items())) if files or page_of(text).is_prose else None
 
 
 def talk_in(text: str, names: Names, tree: KeyTree) -> dict[int, str]:
-    """What is neither run nor told of a text with prose, as it is taken for talk: by the line where it begins."""
+    """Return the text that is ignored as commentary, by its first line."""
     text, _, files = attached(text)
     lines = groupby(_read(text, names, tree, tuple(files.items())).talk, lambda each: each.line)
     return {line: " ... ".join(" ".join(each.clause.split()) for each in parts) for line, parts in lines}
@@ -84,16 +84,16 @@ def _read(text: str, names: Names, tree: KeyTree, files: tuple[tuple[str, int], 
 
 
 def said(text: str, names: Names) -> Iterator[tuple[str, Commands]]:
-    """What a text says besides what it has done, with the commands of which it speaks."""
+    """Yield each clause that no rule parses, with its command context."""
     reader = _Reader(page_of(text), names, EMPTY, {})
     reader.found()
     return ((each.clause, each.commands(reader.notes.every)) for each in reader.notes.out if isinstance(each, Said))
 
 
 class _Reader:
-    """Gives each line to whoever reads its kind. `clock`: the time of day of the last step that has one.
+    """Dispatcher that passes each line to the handler for its kind.
 
-    `numbers`: those of the steps so far, by what stands before them.
+    `clock`: the last time of day seen in a step. `numbers`: the step numbers so far, by prefix.
     """
 
     def __init__(self, page: Page, names: Names, tree: KeyTree, files: Mapping[str, int]) -> None:
@@ -108,7 +108,7 @@ class _Reader:
         self.numbers: dict[str, list[int]] = {}
 
     def found(self) -> Reading:
-        """All instructions."""
+        """Parse all lines."""
         at = 0
         while at < len(self.page):
             self.notes.at, first = at, len(self.notes.out)
@@ -124,7 +124,7 @@ class _Reader:
         return self.notes.settled()
 
     def fence(self, at: int, opens: re.Match[str]) -> int:
-        """A fence: all in it is typed, or what stands behind its prompts; answers with the line behind it."""
+        """Handle a code block (only the prompted commands, if it has prompts). Return the next line number."""
         end = self.page.fence_end(at, opens[1])
         inner = self.page.lines[at + 1 : end]
         language = opens[2].lower()
@@ -141,17 +141,17 @@ class _Reader:
                 self.notes.where = (node,)
             elif PROMPT.match(line) is not None:
                 self.pasted.prompt(number, line)
-            elif not prompts or (begins(line) and line.split()[1:2] != [":"]):  # with a colon, it is its error
+            elif not prompts or (begins(line) and line.split()[1:2] != [":"]):  # with a colon, it is an error message
                 self.notes.take(number, line, powershell=powershell)
             elif echoes(line) or REMARK.match(line):
                 self.notes.hear(line)
         return end + 1
 
     def one(self, at: int) -> int:
-        """One line outside of fences; answers with the next that is not part of it."""
+        """Handle a line outside code blocks. Return the next unread line number."""
         line = self.page.lines[at]
         if self.pasted.shown and (after := self.pasted.output(at)) > at:
-            self.notes.apart.update(range(at + 1 + self.page.is_answer(at), after + 1))  # `whoami` may say where
+            self.notes.apart.update(range(at + 1 + self.page.is_answer(at), after + 1))  # `whoami` may name the node
             return after
         mark = MARK.match(line)
         rest = line[mark.end() :] if mark is not None else line.strip()
@@ -164,7 +164,7 @@ class _Reader:
             self.notes.not_run = None if self.notes.not_run == "step" else self.notes.not_run
             self.order(at)
         field = of_form(at + 1, rest, self.names)
-        if field is not None and not self.notes.not_run and not self.notes.every:  # behind commands it heads others
+        if field is not None and not self.notes.not_run and not self.notes.every:  # after commands, it is a heading
             self.notes.out.append(field)
             self.notes.where = self.notes.where if field.denied else (field.node,)
             return at + 1
@@ -193,7 +193,7 @@ class _Reader:
         return at + 1
 
     def order(self, at: int) -> None:
-        """Name a step that is done before one that stands above it."""
+        """Report a step whose time or number is earlier than that of a step above it."""
         before, now = self.clock, self.page.clock(at)
         self.clock = before if now is None else now
         if before is not None and now is not None and 0 < before - now < _HALF_A_DAY:
@@ -210,7 +210,7 @@ class _Reader:
             above.append(number)
 
     def paragraph(self, at: int, text: str, *, marked: bool) -> int:
-        """A sentence with the lines in which it goes on; answers with the line behind it."""
+        """Handle a sentence and its continuation lines. Return the next line number."""
         text, after = self.page.paragraph(at, text)
         if self.is_too_long(at, text):
             return after
@@ -226,7 +226,7 @@ class _Reader:
         return bool(why)
 
     def trails(self, at: int, text: str) -> bool:
-        """Whether a line names another node than the command above it has, and heads nothing: `(on DB2)`."""
+        """Return whether a trailing note such as `(on DB2)` contradicts the node of the command above it."""
         last = self.notes.out[-1] if self.notes.out else None
         if not isinstance(last, Instruction) or not _BARE_PLACE.match(text) or not only_says_where(text, self.names):
             return False
@@ -236,7 +236,7 @@ class _Reader:
         return (hangs or at_the_end) and nodes_of(f"On {text}", self.names) != last.nodes
 
     def is_somebody(self, name: str) -> bool:
-        """Whether a word before what is said is a name, as nothing else is called so."""
+        """Return whether a line's first word is a person's name, because it names nothing else."""
         if is_place(name):
             return False
         return not (is_label(name) or self.notes.editor.knows(name) or name.lower() in parts_of(self.names)) and tokens(
@@ -244,7 +244,7 @@ class _Reader:
         ) == [name.lower()]
 
     def command(self, at: int, text: str) -> int:
-        """A command, with the lines that belong to it: within an open brace, or wrapped by a mailer."""
+        """Record a command and its continuation lines (open braces, mail wrapping). Return the next line."""
         there = _BEHIND.search(text)
         node = find("" if there is None else there[1], self.names.nodes)
         if there is not None and node is not None:

@@ -1,8 +1,8 @@
-r"""What is done in the registry editor: `set Port to 8080`, `right-click it, Rename, type Old`.
+"""Parser for regedit actions in prose: `set Port to 8080`, `right-click it, Rename, type Old`.
 
-A sentence is taken piece by piece, as the editor gets it: somebody chooses a value or a key, and says what becomes of
-it. It comes to commands of PowerShell; a value keeps its type there, as it does in regedit. Where the names of the
-registry are known, they tell where a key ends and which word is a value.
+A state machine follows the phrases of a sentence: the operator selects a value or key, then changes it. The output
+is PowerShell commands, which keep a value's type as regedit does. Known registry names determine where a key path
+ends and which word is a value name.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ _ENDS = re.compile(
     r"\s*(?:,|;|:\s|->|=|\s>\s|\u2192|\s\s|\.\s|\.?\Z|\s(?:and|set|change|create|delete|to|from|on|is|for|with|then)\s|\s[(|])",
     re.IGNORECASE,
 )
-"""What stands behind a key of which nobody knows the names."""
+"""The end of a key path whose names are unknown."""
 
 _IMPORTS = words_of("import merge apply load run execute double-click right-click open")
 _THE_FILE = words_of("it this file following below attached attachment them")
 
 LEAVES = re.compile(r"\b(?:close|exit|quit|leave)\b", re.IGNORECASE)
-"""Whoever does so edits no more."""
+"""Verbs that close regedit."""
 
 
 _PART = re.compile(
@@ -39,14 +39,14 @@ _PART = re.compile(
 
 
 class Part(Struct, frozen=True):
-    """A word or a sign. What is quoted is a name or data, whatever it says."""
+    """A word or punctuation mark. Quoted text is always a name or data."""
 
     text: str
     quoted: bool = False
 
     @property
     def said(self) -> str:
-        """In small letters, a verb as an instruction has it."""
+        """The lowercase text, with a past-tense verb in its base form; empty if quoted."""
         if self.quoted:
             return ""
         verb = VERBS.get(self.text.lower())
@@ -56,7 +56,7 @@ class Part(Struct, frozen=True):
 _ARROWS = frozenset(("->", "=>", "\u2192", "="))
 _TO = words_of("to at as with")
 _LOOSELY = words_of("in on into by :")
-"""What stands before new data where the value is known: people say it in many ways."""
+"""Other words that may precede new data, if the value name is known."""
 
 _SETS = words_of("""
     set change modify edit raise increase lower decrease reduce bump adjust update switch toggle flip configure
@@ -83,13 +83,13 @@ _GOES_ON = re.compile(r"\W*(?:back\s+)?(?:to|from|at|as|in|:|=|->|=>|\u2192)\s",
 _BUTTONS = words_of("""
     ok yes modify edit decimal hexadecimal base confirm apply menu regedit from context with click
 """)
-"""What is chosen besides names."""
+"""Buttons and menu items, which are not names."""
 
 _NO_EDIT = words_of("""
     baseline gpo policy policies configmgr sccm intune ansible script installer wizard not never don't no if
     unless check verify ensure sure must should was were whether otherwise maybe
 """)
-"""Words with which a sentence is no plain edit."""
+"""Words that rule out a plain edit."""
 
 _KEYS = frozenset(("key", "subkey"))
 _TYPES = {
@@ -99,7 +99,7 @@ _TYPES = {
     **dict.fromkeys(("expandable", "reg_expand_sz"), "ExpandString"),
 }
 _STATES = words_of("offline online stopped started running manual automatic disabled enabled")
-"""What a service or a resource is set to in its own window."""
+"""States of a service or resource, which are set in other tools."""
 
 _BITS = re.compile(r"\(?(?:32|64)[- ]bit\)?", re.IGNORECASE)
 _FORMER = re.compile(
@@ -111,12 +111,12 @@ _FORMER = re.compile(
 
 _PLACE = re.compile(r"\A\W*\bon\s+(?:(?:the|both|all)\s+)?[\w-]+(?:\s+nodes?\b)?", re.IGNORECASE)
 _LEADS_TO = re.compile(r"\s(?:in|under|below|of|at|within)(?:\s+the)?(?:\s+registry)?(?:\s+key)?\s*\Z", re.IGNORECASE)
-"""What stands behind and before a key: `change Port in KEY on DB1 to 8080`."""
+"""The text before a key (`_PLACE`: after it): `change Port in KEY on DB1 to 8080`."""
 
 _SET_BEHIND = re.compile(
     r"\W*?(?:=|->|=>|\u2192|:?\s*[^\s,;]+\s*(?:->|=>|\u2192)|(?:back\s+)?(?:to|from)\s)", re.IGNORECASE
 )
-"""How people go on behind a path whose last name is a value: `...\\Spooler\\Port = 8080`."""
+r"""The text after a path that ends in a value name: `...\Spooler\Port = 8080`."""
 
 
 _COLUMNS = {
@@ -130,7 +130,7 @@ _COLUMNS = {
 
 
 def columns_of(cells: Sequence[str]) -> list[str]:
-    """What the columns of a table hold, by their headings: `Value | Old | New` or `Name | Value`."""
+    """Return each column's meaning, given headers such as `Value | Old | New` or `Name | Value`."""
     found = [
         next((_COLUMNS[word] for word in re.findall(r"[a-z]+", cell.lower()) if word in _COLUMNS), "") for cell in cells
     ]
@@ -144,7 +144,7 @@ def columns_of(cells: Sequence[str]) -> list[str]:
 
 
 class Named(Struct, frozen=True):
-    """The key that a sentence names, below HKEY_LOCAL_MACHINE, and what stands before and behind it."""
+    """A key in a sentence, relative to HKEY_LOCAL_MACHINE, with the text before and after it."""
 
     key: str
     before: str
@@ -152,7 +152,7 @@ class Named(Struct, frozen=True):
 
 
 def _joined(text: str, tree: KeyTree) -> str:
-    """A key to which somebody clicks his way, `HKEY_LOCAL_MACHINE > SOFTWARE > Contoso`, as a path."""
+    """Convert a click path such as `HKEY_LOCAL_MACHINE > SOFTWARE > Contoso` to a key path."""
     found = re.search(
         r"\b(?:HKEY_LOCAL_MACHINE|HKLM)(?=\s*(?:>|,|/|->|\u2192|\u00bb)\s*(?:SOFTWARE|SYSTEM)\b)", text, re.IGNORECASE
     )
@@ -190,13 +190,13 @@ def named_key(text: str, tree: KeyTree = EMPTY) -> Named | None:
 
 
 def without_key(text: str) -> str:
-    """What a sentence says besides the key that it names, and on which nodes."""
+    """Return a sentence without its key and the node that follows the key."""
     named = named_key(text)
     return text if named is None else f"{_LEADS_TO.sub(' ', f' {named.before}')} {_PLACE.sub('', named.behind)}"
 
 
 def _known(text: str, tree: KeyTree) -> int:
-    """How much of a text is a key that is there: as long as possible, since names have blanks."""
+    """Return the length of the longest prefix that is an existing key. Names may contain spaces."""
     at = 0
     while True:
         here = text[at:]
@@ -212,7 +212,7 @@ def _known(text: str, tree: KeyTree) -> int:
 
 
 def imported(text: str, file: str = "") -> str | None:
-    """What imports a `.reg` file: `double-click port.reg and confirm`. `file`: the one that `it` is."""
+    """Parse a `.reg` import such as `double-click port.reg and confirm`. `file`: the file that `it` means."""
     said = [each.said for each in _parts(text)]
     named = FILE.search(text)
     verb = next((place for place, word in enumerate(said) if word in _IMPORTS), None)
@@ -226,10 +226,10 @@ def imported(text: str, file: str = "") -> str | None:
 
 
 class Editor:
-    """What somebody has before him: the key that he went to, and the value or subkey that he `chose` there.
+    """The state of regedit: the open `key`, and the `chosen` value or subkey.
 
-    `makes`: the type of the value that he is making, `Key`, or nothing. `renames`: what he types next is a new name.
-    `went`: the last sentence has him choose something, and no more.
+    `makes`: the type of the value being created, `Key`, or "". `renames`: the next input is a new name.
+    `went`: the last sentence only navigated or selected.
     """
 
     def __init__(self, tree: KeyTree = EMPTY) -> None:
@@ -242,11 +242,11 @@ class Editor:
         self.key, self.chosen, self.makes, self.renames = key, "", "", False
 
     def knows(self, name: str) -> bool:
-        """Whether a value of the key to which somebody went is called so."""
+        """Return whether the open key has a value with this name."""
         return self._here.values.get(name) is not None
 
     def edit(self, text: str) -> list[str]:
-        """What a sentence has done there, as commands; none: it is not understood, or changes nothing."""
+        """Return the commands for a sentence; empty if it is not understood or changes nothing."""
         self.went = False
         named = named_key(text, self.tree)
         if named is not None:
@@ -270,7 +270,7 @@ class Editor:
         return made
 
     def row(self, cells: dict[str, str]) -> str | None:
-        """What a row of a table has done, by what its columns hold; None: it does not say."""
+        """Return the command for a table row, given its cells by column meaning; None if it is incomplete."""
         named = named_key(cells.get("key", ""), self.tree)
         if named is not None:
             self.go(named.key)
@@ -280,7 +280,7 @@ class Editor:
         return self._set(cells["name"], cells["new"]) + (f" -Type {kind}" if kind else "")
 
     def _gone(self, named: Named) -> str:
-        """Go to the key that a sentence names, and answer with what else it says."""
+        """Open the key that a sentence names, and return the remaining text."""
         behind, before = _PLACE.sub("", named.behind), _LEADS_TO.sub(" ", named.before)
         path, _, name = named.key.rpartition("\\")
         self.go(named.key)
@@ -299,9 +299,9 @@ class Editor:
         return f"{before} {behind}" if goes_on else f"{before} ; {behind}"
 
     def _piece(self, piece: Sequence[Part], verb: str) -> list[str] | None:
-        """One of the things that a sentence lists; None: it could change something, and is not understood.
+        """Return the commands for one phrase; None if it is not understood and could change something.
 
-        `verb`: what is done, which the piece before may have said: `change Port to 1 and Mode to 2`.
+        `verb` may come from the previous phrase: `change Port to 1 and Mode to 2`.
         """
         known = self._known
         pivot = _pivot(piece, verb, known)
@@ -331,7 +331,7 @@ class Editor:
     def _becomes(
         self, left: Sequence[str], right: Sequence[str], known: Collection[str], *, arrow: bool
     ) -> list[str] | None:
-        """`Port: 80 -> 8080`, `change the Port to 8080`; None: which word is the value is not known."""
+        """Parse `Port: 80 -> 8080` or `change the Port to 8080`; None if the value name is unclear."""
         names = [name for name in left if name.lower() in known] or list(left)
         if not names and self.chosen:
             names = [self.chosen]
@@ -363,7 +363,7 @@ class Editor:
         return [f"{self._set(names[0], data)} -Type {makes}"]
 
     def _rename(self, left: list[str], right: list[str]) -> list[str] | None:
-        """A new name, or what gets one with the next that is typed; None: what is typed is not said."""
+        """Rename an item, or select it for renaming. Return None if the new name is missing."""
         if not right and not self.renames:
             self.chosen, self.renames = (left[0] if left else self.chosen), True
             return []
@@ -390,12 +390,12 @@ class Editor:
 
     @property
     def _here(self) -> KeyTree:
-        """What stands in the key, as far as it is known."""
+        """The known content of the open key."""
         return self.tree.at(self.key.split("\\")) or EMPTY
 
     @property
     def _known(self) -> set[str]:
-        """The names in it, in small letters."""
+        """The value and subkey names of the open key, in lowercase."""
         return {name.lower() for names in (self._here.values, self._here.keys) for name, _ in names}
 
     def _is_key(self, name: str) -> bool:
@@ -418,7 +418,7 @@ def _parts(text: str) -> list[Part]:
 
 
 def _pieces(parts: Sequence[Part]) -> Iterator[Sequence[Part]]:
-    """What a sentence lists, between its commas and `and`."""
+    """Split a sentence into phrases at commas and `and`."""
     begin = 0
     for place, part in enumerate((*parts, Part(","))):
         behind = parts[place + 1].said if place + 1 < len(parts) else ""
@@ -430,7 +430,7 @@ def _pieces(parts: Sequence[Part]) -> Iterator[Sequence[Part]]:
 
 
 def _pivot(piece: Sequence[Part], verb: str, known: Collection[str]) -> int:
-    """The sign or word behind which the new data stands, or for `enter 8080 for Port` the value; else the end."""
+    """Return the index of the token before the new data (or the name, in `enter 8080 for Port`), else the length."""
     arrows = [place for place, each in enumerate(piece) if each.said in _ARROWS]
     if arrows:
         return arrows[-1]
@@ -443,7 +443,7 @@ def _pivot(piece: Sequence[Part], verb: str, known: Collection[str]) -> int:
 
 
 def _names(parts: Iterable[Part], known: Collection[str] = ()) -> list[str]:
-    """The words that are names or data: what is quoted, or no other word; nothing behind `from`."""
+    """Return the names and data: quoted text and non-keywords, up to `from`."""
     found: list[str] = []
     for each in parts:
         if each.said == "from":

@@ -1,4 +1,4 @@
-"""A sentence of a ticket as a whole: its condition, the commands in it, and whether it is for another case."""
+"""Sentence-level parsing: conditions, embedded commands and contingency plans."""
 
 from __future__ import annotations
 
@@ -36,14 +36,14 @@ _FORBIDS = re.compile(
     r"(?:(?:\s+(?!and\b|but\b|forget\b)\w+)+\s+(?:with|using|via|by))?[\s:`\"']*(?:n?or[\s`]*)*\Z",
     re.IGNORECASE,
 )
-"""What stands before a command that nobody is to type."""
+"""A prohibition before a command: `do not run`."""
 
 _NOT_YET = re.compile(r"\b(?:before|until|unless|without|yet|except|only|twice|than once)\b", re.IGNORECASE)
-"""What makes of a prohibition the time or the way to do it."""
+"""Words that turn a prohibition into a constraint on when or how to run the command."""
 
 _ENDS = re.compile(r"(?:[.,;]|\s(?:and|then)\b)+\s+", re.IGNORECASE)
 _ELSEWHERE = re.compile(r"[^`]*\b(?:on|to)\s", re.IGNORECASE)
-"""Where that ends which is said of one command, and how the next may get a place of its own."""
+"""A location before a command. `_ENDS` separates the text of two commands."""
 
 _LATER = re.compile(
     r"(?:[.,;]|\sand)+\s+(?=(?:then|next|afterwards|after that|finally|repeat|log|rdp|connect|sign)\b)(?!.*\bfirst\b)",
@@ -59,19 +59,19 @@ _PERHAPS = re.compile(
     r"|\W*(?:optional(?:ly)?|alternatively|later)\b",
     re.IGNORECASE,
 )
-"""What makes a command depend on something else than that all goes well."""
+"""A condition other than "if all goes well"."""
 
 _EXAMPLE = re.compile(r"[^`]*\b(?:examples?|for (?:your )?(?:reference|information)|syntax)\b", re.IGNORECASE)
-"""What may only show a command. An edit is judged all the same; a start or a move that nobody makes may hide a loss."""
+"""A possible example. Its edits are still checked, but a start or move that never runs could hide a loss."""
 
 _SOONER = re.compile(r"[^.;]*\b(?:after|once|first)\b(?!\s+(?:that|this|which)\b)[^.,;]*", re.IGNORECASE)
-"""What stands between a command and one that is typed before it."""
+"""Text between two commands that reverses their order: `A after B`."""
 
 _THE_CHANGE = re.compile(
     r"(?:implementation|deployment|change|fix|resolution|solution|workaround)(?:\s+(?:plan|steps))?\s*(?::|\Z)",
     re.IGNORECASE,
 )
-"""How the part is headed that is carried out, whatever stands above it."""
+"""The heading of the main procedure, which runs regardless of the sections above it."""
 
 _LEADS = words_of("follows following below this these run type use undo roll rollback revert restore back")
 """Words with which a sentence points to the commands below it."""
@@ -88,14 +88,14 @@ _BAD = re.compile(
     r"|\W*(?:don't|do not)(?:\s+do\s+this)?\W*",
     re.IGNORECASE,
 )
-"""How an example is headed that nobody is to follow."""
+"""The heading of a counterexample."""
 
 _PLAN = re.compile(
     r"\W*(?:\d[\d.]*\s+)?[a-z]+(?:[- ]?(?:back|out))?(?:\s+(?:plan|steps?|procedures?|instructions?))?"
     r"\s*(?:[:(\u2013-].*)?\Z",
     re.IGNORECASE,
 )
-"""How a plan for a failure is headed, unlike an instruction to roll something back."""
+"""The heading of a contingency plan, as opposed to an instruction to roll back."""
 
 _IN_CASE = re.compile(
     r"(?![^,:]*\b(?:(?:no|nothing|without|not)\s+(?:\w+\s+){0,2}?(?:error|fail|problem|trouble|wrong)|already|yet))"
@@ -113,14 +113,14 @@ _FAILURE = re.compile(
     r"|.*\b(?:undo|revert|roll[- ]?back|back[- ]?out)\b",
     re.IGNORECASE,
 )
-"""A case that does not come about while all goes well, unlike `if it is not set`."""
+"""A condition that is true only after a failure, unlike `if it is not set`."""
 
 _NO_PLAN = re.compile(r"[^:]*:\W*(?:none|no|not|nothing|n/a)\b", re.IGNORECASE)
 _SYMPTOMS = re.compile(r"[#\s]*(?:symptoms?|causes?)\W*", re.IGNORECASE)
-"""The heading of a part that has nobody do anything."""
+"""The heading of a purely descriptive section."""
 
 _OPTION = re.compile(r"\W*(?:option|alternative|variant|possibility)\s+(?:[A-Z]|\d)\b\W*", re.IGNORECASE)
-"""What is done in one of several ways."""
+"""The label of an alternative: `Option B`."""
 
 
 def _commands_in(text: str) -> list[str]:
@@ -128,9 +128,9 @@ def _commands_in(text: str) -> list[str]:
 
 
 class Sentences:
-    """`plan_end`: the line behind the plan for a failure; `told`: this part has nobody do anything.
+    """Handler for sentences. `plan_end`: the line after the contingency plan. `told`: the section is descriptive.
 
-    `introduces`: the line of the last sentence; `condition_before`: its condition, which `otherwise` denies.
+    `introduces`: the line of the last sentence. `condition_before`: its condition, which `otherwise` negates.
     """
 
     def __init__(self, notes: Notes, placing: Placing, steps: Steps) -> None:
@@ -141,7 +141,7 @@ class Sentences:
         self.condition_before: tuple[Claim, ...] = ()
 
     def sentence(self, at: int, text: str, *, marked: bool) -> None:
-        """What a line says. A condition holds for its sentence, and for the commands that this introduces."""
+        """Handle a line of prose. A condition applies to its sentence and the commands that it introduces."""
         parts = re.split(r"(?<=[.!?;])\s+(?=[A-Z])", whole(text))
         ifs = [found for each in _IF for part in parts if (found := each.fullmatch(part)) is not None]
         if not any(self.conditions(at, found) for found in ifs):
@@ -154,7 +154,7 @@ class Sentences:
         self.introduces = at
 
     def say(self, at: int, text: str, *, marked: bool) -> None:
-        """What a sentence says: where, what, or that what follows is for another case."""
+        """Handle one sentence: a location, an action, or the start of a contingency plan."""
         text = self.condition(at, _HYPHENED.sub(r"\1-click", text))
         plain = _EMPHASIS.sub("", text)
         if self.begins_a_plan(at, plain):
@@ -194,7 +194,7 @@ class Sentences:
             self.steps.window(at, plain)
 
     def unsure(self, at: int, text: str) -> str:
-        """Why the commands of a sentence, or those that it introduces, may not be typed in their turn; else empty."""
+        """Return why a sentence's commands, or those it introduces, may not run in order; otherwise ""."""
         below = self.page.behind(at) if text.rstrip("* ").endswith(":") else ""
         if (_PERHAPS.match(text) and changing(f"{text}\n{below}")) or (changing(below) and _FORBIDS.search(text)):
             return UNSURE
@@ -205,7 +205,7 @@ class Sentences:
         return "the order of the commands in this sentence is unclear" if turned else ""
 
     def heading(self, at: int, text: str) -> None:
-        """Name a part that is to be done before those above it."""
+        """Report a section that is meant to run before the sections above it."""
         late = _BEFOREHAND.match(text) and changing(self.notes.every)
         if late and any(map(changing, self.page.lines[at : self.page.end_of(at)])):
             self.notes.leave(
@@ -215,7 +215,7 @@ class Sentences:
             )
 
     def begins_a_plan(self, at: int, text: str) -> bool:
-        """Take the heading of what nobody follows while all goes well; false: it is none."""
+        """Start a skipped section if the text heads a contingency plan. Return whether it does."""
         heading, text = self.page.is_marked_heading(at), _WIKI_HEADING.sub("", text)
         said = text.lstrip("# ")
         if not ((heading and _BAD.fullmatch(said)) or (_BACK_OUT.match(said) and (heading or _PLAN.match(text)))):
@@ -227,7 +227,7 @@ class Sentences:
         return True
 
     def sure_end(self, at: int, text: str) -> int:
-        """The line from which on a command may be part of the change again, behind the heading of a plan."""
+        """Return the first line after a plan's heading that may belong to the main procedure again."""
         if _NO_PLAN.match(text):
             return at
         if self.page.is_marked(at):
@@ -238,14 +238,14 @@ class Sentences:
         return next((line for line in apart if not self.page.is_code(line)), len(self.page))
 
     def steps_go_on(self, at: int) -> int:
-        """The line in which the steps above a plan are counted on, behind commands of the plan that have no number."""
+        """Return the line where step numbering resumes after a plan's unnumbered commands."""
         page = self.page
         step = next(filter(page.is_marked, range(at + 1, len(page))), len(page))
         counted_on = page.number(step + 1) == page.number(at) + 1 > 1
         return step if counted_on and any(map(changing, page.lines[at:step])) else len(page)
 
     def in_case(self, at: int, text: str) -> None:
-        """Take a sentence for the case that something fails, and with it the commands below, if it leads to them."""
+        """Skip a sentence that applies only after a failure, and any commands that it introduces."""
         case, *others = re.split(r"(?<=[.!;])\s+", text)
         self.notes.aside(at, f"{case} {OTHER_CASE}")
         fails = _FAILURE.match(case) is not None
@@ -259,13 +259,13 @@ class Sentences:
         self.notes.not_run = "step" if leads or not text.rstrip().endswith((".", "!")) else None
 
     def up_to_the_last(self, text: str) -> tuple[str, str]:
-        """A text with commands, and what it has done behind the last of them: `..., then log on to DB1`."""
+        """Split off the instructions after the last command: `..., then log on to DB1`."""
         last = max((code.end() for code in CODE.finditer(text) if begins(code[1])), default=len(text))
         later = _LATER.search(text, last)
         return (text, "") if later is None else (text[: later.start()], text[later.end() :])
 
     def by_nodes(self, text: str) -> list[str]:
-        """A text with commands, cut behind each of them where it names several places."""
+        """Split a text after each command if it names several locations."""
         codes = [code for code in CODE.finditer(text) if begins(code[1])]
         ends = (_ENDS.search(text, one.end(), other.start()) for one, other in pairwise(codes))
         parts = [text[first:after] for first, after in pairwise((0, *(end.end() for end in ends if end), len(text)))]
@@ -273,12 +273,12 @@ class Sentences:
         return parts if len(places) > 1 or any(_ELSEWHERE.match(part) for part in parts[1:]) else [text]
 
     def place(self, text: str) -> None:
-        """Take up where its sentences have things typed."""
+        """Update the current node from each sentence."""
         for part in re.split(r"(?<=[.!?;])\s+", CODE.sub("", text)):
             self.placing.place(part)
 
     def typed(self, at: int, text: str) -> None:
-        """Sentences with commands in them, which are typed unless they are forbidden."""
+        """Record the commands embedded in sentences, unless the text forbids them."""
         plain, codes, before = _EMPHASIS.sub("", text), _commands_in(text), self.notes.where
         self.place(plain)
         around = clauses(CODE.sub("", plain).partition(codes[0])[0])
@@ -287,7 +287,7 @@ class Sentences:
                 self.steps.beside(at, part, "\n".join(codes))
             for code in codes:
                 self.notes.take(at, code)
-            if len(self.notes.where) > 1:  # `on both nodes run ...` says it of this command
+            if len(self.notes.where) > 1:  # `on both nodes run ...` applies to this command only
                 self.notes.where = before
         elif not _NOT_YET.search(plain) and all(
             _FORBIDS.search(CODE.sub("", plain.partition(code)[0])) for code in codes
@@ -300,7 +300,7 @@ class Sentences:
             self.notes.out.append(Left(at + 1, plain.strip(), UNSURE))
 
     def condition(self, at: int, text: str) -> str:
-        """Take the condition of a sentence, `if the role is on DB1, ...`, and answer with the rest."""
+        """Record a condition such as `if the role is on DB1, ...`, and return the remaining text."""
         before, self.notes.given = self.notes.given or self.condition_before, ()
         otherwise = _ELSE.match(text)
         if otherwise is not None and len(before) == 1:
@@ -319,7 +319,7 @@ class Sentences:
         return found["rest"] or ""
 
     def conditions(self, at: int, found: re.Match[str]) -> tuple[Claim, ...]:
-        """What is to be so; `there` is the node that the rest of the sentence names."""
+        """Parse a condition. `There` means the node that the rest of the sentence names."""
         things = tokens(found["rest"] or "", self.names)
         node = next((each.name for each in things if isinstance(each, Thing) and each.kind == "Node"), None)
         state = _EMPHASIS.sub("", found["state"])

@@ -1,4 +1,4 @@
-"""The tables of a ticket: steps with their nodes, values with their new data, the fields of a form."""
+"""Handling of tables in a ticket: steps with their nodes, values with their new data, and form fields."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ from failsim.tickets.registry_edits import columns_of, named_key, without_key
 from failsim.tickets.sentences import Sentences
 
 _FIELD = 2
-"""Cells of a row that are a field and what it holds."""
+"""The number of cells in a form row: label and value."""
 
 _PLACE = 4
-"""Words that a cell has at most which says where: `FIN01, FIN02`, `the active node`."""
+"""Maximum words in a location cell: `FIN01, FIN02`, `the active node`."""
 
 _BACK_OUT = re.compile(r"(?:roll|back|fall)[- ]?(?:back|out)|undo|revert", re.IGNORECASE)
 _DITTO = re.compile(r"(?:same|ditto|as above)\b.*|\"|", re.IGNORECASE)
 
 
 class Tables:
-    """`heads`: those of the last table; `columns`: what they hold; `above`: the nodes that each has named last."""
+    """Handler for rows. `heads`: the headers. `columns`: their meanings. `above`: the last nodes in each column."""
 
     def __init__(self, notes: Notes, steps: Steps, sentences: Sentences) -> None:
         self.notes, self.page, self.names = notes, notes.page, notes.names
@@ -33,12 +33,12 @@ class Tables:
         self.above: dict[int, tuple[str, ...]] = {}
 
     def place(self, cell: str) -> tuple[str, ...]:
-        """The nodes of a cell that says where."""
+        """Return the nodes that a location cell names."""
         short = len(cell.split()) <= _PLACE and not begins(cell)
         return nodes_of(f"On {cell}", self.names) if short or only_says_where(cell, self.names) else ()
 
     def nodes(self, cells: list[str]) -> tuple[str, ...]:
-        """Where a row is done; an empty cell, or `same`, says what the one above it does."""
+        """Return a row's nodes. An empty cell, or `same`, repeats the cell above it."""
         self.above = {
             column: self.above.get(column, ()) if _DITTO.fullmatch(cell) else self.place(cell)
             for column, cell in enumerate(cells)
@@ -92,6 +92,6 @@ class Tables:
                 self.steps.beside(at, cell, "\n".join(cells))
             elif not self.place(cell) and (
                 len(cells) == 1 or len(cell.split()) > 1
-            ):  # one word is what the row is called
+            ):  # a single word is the row's label
                 self.steps.window(at, cell)
         self.notes.where = before

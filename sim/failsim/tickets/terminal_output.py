@@ -1,7 +1,7 @@
-r"""What a terminal shows besides what was typed: where it stands, how the cluster was, and what went wrong.
+"""Recognition of pasted terminal output: the current node, the cluster's state and errors.
 
-Sources:  recorded output of `hostname`, of cluster.exe and of the cluster's cmdlets; what sshd and a local account's
-          profile show in a prompt; the messages of Windows for an access that is denied.
+Sources:  recorded output of `hostname`, cluster.exe and the cluster cmdlets; the prompts of sshd and of local
+          accounts; Windows messages for denied access.
 """
 
 from __future__ import annotations
@@ -28,33 +28,33 @@ SHELL = re.compile(
     | winrs(?:\.exe)?\s+[-/]r:(?P<winrs>[\w.-]+)\s+(?:cmd|powershell|pwsh)(?:\.exe)?)\s*""",
     re.IGNORECASE | re.VERBOSE,
 )
-"""A shell on another machine, in which one types on until `exit`."""
+"""A command that opens a remote shell, which lasts until `exit`."""
 
 _PROFILE = re.compile(r"\s*(?:PS\s+)?[A-Z]:\\Users\\[^\\>]+\.(?P<node>[\w-]+)[\\>]", re.IGNORECASE)
-"""The prompt of an account of the machine itself, whose profile is named after it where the domain has one, too."""
+r"""A local account's prompt, `C:\Users\me.NODE1>`. The suffix appears if a domain account has the same name."""
 
 _PROGRAM = re.compile(r"\"?[\w.\\:-]{2,}\"?(?:\s|\Z)")
-"""How a program is called that may be anybody's."""
+"""The name of any program."""
 
 _PRINTED = re.compile(
     r"\s*(?:HKEY_\w+\\.*|\S.*\s{2,}REG_[A-Z_]+\b.*|The operation completed successfully\."
     r"|The .{1,60} service (?:is (?:starting|stopping)\.|was (?:started|stopped) successfully\.)|[A-Z].*\w\.\.\."
     r"|.* exited on \S+ with error code \d+\.)\s*",
 )
-"""What commands print on a line of its own."""
+"""A single line of known output."""
 
 _RULE = re.compile(r"\s*-{2,}(?:\s+-{2,})*\s*")
 """The line below the headings of a table."""
 
 _PROPERTY = re.compile(r"\s*[A-Za-z]\w*\s*:(?=\s)")
-"""A line of what an object has, all of them with the colon in one place."""
+"""A line of a property list, in which the colons are aligned."""
 
 _STARS = re.compile(r"\s*\*{10,}\s*")
-"""What stands above and below the head of a transcript."""
+"""The delimiter of a transcript's header."""
 
 _TROUBLE = re.compile(r"\s*(?:[\w-]+|&) : \S.*")
 _IN_TROUBLE = re.compile(r"\s*(?:At (?:line:\d+|.*:\d+) char:\d+|\+ .*)")
-"""How PowerShell tells an error: what failed, where, and the command again."""
+"""The lines of a PowerShell error that give the position and repeat the command."""
 
 _REFUSED = re.compile(
     r"\s*(?:ERROR:|System error \d+ has occurred|\[SC\] \w+ FAILED|Access is denied"
@@ -62,14 +62,14 @@ _REFUSED = re.compile(
     re.IGNORECASE,
 )
 UNKNOWN = re.compile(r"(?:.* : The term )?'(?P<name>.*)' is not recognized", re.IGNORECASE)
-"""What was typed is no command, as whoever typed it has read."""
+"""A "command not found" error, which the operator has already seen."""
 _OWNERS, _STATES = words_of("ownernode node"), words_of("state status")
 _THINGS = {"group": "Group", "resource": "Resource", "node": "Node"}
 _SAID = {"up": "Online", "online": "Online", "down": "Offline", "offline": "Offline", "paused": "Paused"}
 
 
 def tells(lines: Sequence[str]) -> bool:
-    """Whether there is more to a session than what was typed."""
+    """Return whether a session has information beyond known commands, such as a host name, table or error."""
     for above, line in pairwise(["", *lines]):
         prompt = PROMPT.match(above)
         typed = "" if prompt is None else above[prompt.end() :].strip()
@@ -89,7 +89,7 @@ def placed(prompt: re.Match[str], names: Names) -> str | None:
 
 
 def session(typed: str) -> str:
-    """What was typed; a shell on another machine as the session that it is."""
+    """Rewrite a remote shell command as `Enter-PSSession`. Return other commands unchanged."""
     found = SHELL.fullmatch(typed)
     return typed if found is None else f"Enter-PSSession {next(filter(None, found.groups()))}"
 
@@ -105,7 +105,7 @@ def echoes(line: str) -> bool:
 
 
 def behind(lines: Sequence[str], at: int) -> int:
-    """The line behind what a command has printed from here on; the same: that is no output."""
+    """Return the line after the output that starts at `at`, or `at` if that line is not output."""
     if _PRINTED.fullmatch(lines[at]):
         return at + 1
     if _STARS.fullmatch(lines[at]):
@@ -119,7 +119,7 @@ def behind(lines: Sequence[str], at: int) -> int:
 
 
 def states(lines: Sequence[str], at: int, names: Names) -> Iterator[tuple[int, Thing, str, str]]:
-    """What a table of the cluster says: the line, the role, resource or node, its state and its owner, if known."""
+    """Yield (line, entity, state, owner) for each row of a cluster status table. Unknown fields are empty."""
     if at + 1 >= len(lines) or not _RULE.fullmatch(lines[at + 1]):
         return
     starts = [found.start() for found in re.finditer(r"-{2,}", lines[at + 1])]
@@ -138,5 +138,5 @@ def states(lines: Sequence[str], at: int, names: Names) -> Iterator[tuple[int, T
 
 
 def _cells(line: str, starts: Sequence[int]) -> list[str]:
-    """What stands in the columns that begin there."""
+    """Split a line into fixed-width columns."""
     return [line[start:end].strip() for start, end in pairwise([*starts, len(line) + 1])]

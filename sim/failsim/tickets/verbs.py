@@ -1,4 +1,4 @@
-"""The verbs of change procedures in all their forms, and who does what: `Tom stopped it` has it stopped."""
+"""Verb conjugation, and conversion of statements to imperatives: `Tom stopped it` becomes `stop it`."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from failsim.tickets.lexicon import CHANGES, DOUBLED, IRREGULAR, RUNS, words_of
 
 
 class Does(Enum):
-    """What is done to something: what runs is started, stopped or moved, what it is set up with is changed."""
+    """The effect of a verb: it starts, stops or moves something (RUNS), or changes configuration (CHANGES)."""
 
     RUNS = auto()
     CHANGES = auto()
 
 
 class Verb(Struct, frozen=True):
-    """`base`: as an instruction has it; `form`: `base`, `s`, `past` or `ing`."""
+    """An inflected verb. `base`: its base form. `form`: `base`, `s`, `past` or `ing`."""
 
     base: str
     form: str
@@ -37,7 +37,7 @@ def conjugated(base: str) -> Iterator[tuple[str, str]]:
 
 
 def forms_of(base: str) -> frozenset[str]:
-    """A verb in all its forms, without which each is."""
+    """Return all inflected forms of a verb."""
     return frozenset(form for form, _ in conjugated(base))
 
 
@@ -47,7 +47,7 @@ VERBS = {
     for base in sorted(bases)
     for form, kind in reversed(list(conjugated(base)))
 }
-"""By each of their forms."""
+"""The verbs, by inflected form."""
 
 _SUBJECTS = words_of("""
     i we you they he she and or then to please kindly must should will would can could shall may might let
@@ -62,9 +62,9 @@ _OBJECT = words_of("the a an it them all both this that his her its your our eve
 
 
 def verbs_of(words: Iterable[object]) -> Iterator[tuple[int, Verb]]:
-    """Where the words have verbs, without the nouns that are written alike: `no restart`, `the monthly updates`.
+    """Yield (index, verb), skipping nouns that are spelled the same: `no restart`, `the monthly updates`.
 
-    What is no text among the words is something of the cluster.
+    Items that are not strings are cluster entities.
     """
     words = list(words)
     for place, word in enumerate(words):
@@ -88,7 +88,7 @@ _NOBODY = words_of("""
     command script change window value key as since with without for in on at by from where how restart reboot is
     are was were be been cluster service role group resource server node instance
 """)
-"""What before a verb is no person: what it does, or when, is another question."""
+"""Words that show that the subject of a verb is not a person."""
 
 _BE = words_of("is are was were be been has have had will would shall should must can could may")
 _ASKED = words_of("you we i please kindly")
@@ -96,7 +96,7 @@ _DENIES = words_of("""
     not no never nobody none without if unless when while before until whether who how why cannot otherwise else
 """)
 _SUBJECT = 5
-"""Words that somebody's name, or what he is, has at most."""
+"""Maximum words in a person's name or job title."""
 
 _INTRANSITIVE = words_of("to in on at from by after before when again and or with for during")
 _MODAL = words_of("will would shall should must can could may to")
@@ -113,7 +113,7 @@ _EARLIER = words_of("""
 
 
 def _passive(text: str) -> str:
-    """`The role was taken offline`, as somebody notes a step, as `take the role offline`."""
+    """Convert `The role was taken offline` to `take the role offline`."""
     found = _DONE.fullmatch(text)
     verb = None if found is None else VERBS.get(found["verb"].lower())
     if (
@@ -127,9 +127,9 @@ def _passive(text: str) -> str:
 
 
 def instructed(text: str, things: Iterable[str] = ()) -> str:
-    """What somebody does or has done, as an instruction: `Operations takes X offline`, `Tom stopped X`.
+    """Convert a statement such as `Operations takes X offline` or `Tom stopped X` to an imperative.
 
-    `things`: the names of the cluster, which do nothing by themselves.
+    `things`: the names of cluster objects, which are never the actor.
     """
     text = _passive(text)
     named = [found.start() for name in things for found in re.finditer(re.escape(name), text, re.IGNORECASE)]
