@@ -1,9 +1,9 @@
-"""How cmd.exe reads a command: one line, or all that its parentheses span, after `%x%` has been put in.
+"""Parser for cmd.exe commands. It parses one line, or all lines that parentheses span, after `%x%` expansion.
 
-A command of several lines is read at once; so what a loop sets is seen by `!x!` in it and not by `%x%`.
+A multi-line command is parsed at once, so a variable that a loop sets is visible in the loop as `!x!` but not as `%x%`.
 
-Sources:  learn.microsoft.com windows-commands cmd, if and for. Measured in `tests/shells/batch.jsonl`; a grammar of the
-          whole file (tree-sitter-batch) takes `set A=5&echo x` for one command, and cannot know what `%x%` brings.
+Sources:  learn.microsoft.com windows-commands cmd, if and for. Measured in `tests/shells/batch.jsonl`. A whole-file
+          grammar (tree-sitter-batch) parses `set A=5&echo x` as one command, and cannot know what `%x%` expands to.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ _MAY_BE_EMPTY = "if a variable can be empty, put both sides in quotes"
 
 
 class UnexpectedError(ValueError):
-    """What ends a batch file: something stands where cmd.exe does not expect it."""
+    """A syntax error, which makes cmd.exe end the batch file."""
 
 
 class Redirect(Struct, frozen=True):
-    """`2>nul`: output number `handle` (0: input) goes to `target`, or where output `same` goes; `adds`: `>>`."""
+    """A redirection such as `2>nul`: stream `handle` (0 is input) goes to `target` or stream `same`. `adds`: `>>`."""
 
     handle: int
     target: str = ""
@@ -32,7 +32,7 @@ class Redirect(Struct, frozen=True):
 
 
 class Plain(Struct, frozen=True):
-    """One command as a text; `line` counts from 1, and `order` counts the commands before it on that line."""
+    """The text of one command. `line` is 1-based, and `order` counts the commands before it on that line."""
 
     text: str
     line: int
@@ -41,21 +41,21 @@ class Plain(Struct, frozen=True):
 
 
 class Block(Struct, frozen=True):
-    """What stands in parentheses."""
+    """Commands in parentheses."""
 
     commands: tuple[Node, ...]
     redirects: tuple[Redirect, ...] = ()
 
 
 class Joined(Struct, frozen=True):
-    """Commands: `&` all, `&&` the next where one succeeds, `||` where it fails, `|` with what it says."""
+    """Commands joined by one operator: `&`, `&&`, `||` or `|`."""
 
     by: str
     commands: tuple[Node, ...]
 
 
 class Test(Struct, frozen=True):
-    """What `if` asks; `what`: `exist`, `defined`, `errorlevel`, or how `left` and `right` compare."""
+    """The condition of an `if`. `what` is `exist`, `defined`, `errorlevel` or a comparison operator."""
 
     what: str
     left: str
@@ -65,7 +65,7 @@ class Test(Struct, frozen=True):
 
 
 class If(Struct, frozen=True):
-    """`if`, with what runs then, and otherwise."""
+    """An `if` statement with an optional `else`."""
 
     test: Test
     then: Node
@@ -74,7 +74,7 @@ class If(Struct, frozen=True):
 
 
 class For(Struct, frozen=True):
-    """A loop; `kind`: what follows `for /`, or nothing. `letter`: the variable's, or the first of them."""
+    """A `for` loop. `kind`: the letter after `for /`, if any. `letter`: the (first) loop variable."""
 
     kind: str
     options: str
@@ -105,9 +105,9 @@ _ORDINARY = re.compile(r'[^\n"^&|)<>]+')
 
 
 def read(lines: Sequence[str], at: int, expand: Callable[[str], str], line: int | None = None) -> tuple[Node, int]:
-    """The command that begins on a line (from 0), and the line after it. Raises UnexpectedError.
+    """Parse the command at line index `at`. Return it and the next line's index. Raises BatchSyntaxError.
 
-    `expand` puts the variables in; `line`: all of it stands on that line of another text.
+    `expand` substitutes variables. `line`: for text embedded in another file, the line number to give every command.
     """
     reader = _Reader(lines, at, expand, line)
     node = reader.joined(False)
@@ -115,7 +115,7 @@ def read(lines: Sequence[str], at: int, expand: Callable[[str], str], line: int 
 
 
 def commands_in(node: Node | None) -> list[Plain | For]:
-    """The commands within a statement, in the order of the text. A loop counts if it runs a command for its lines."""
+    """Return the commands in a statement, in source order, including `for /f` loops that run a command."""
     match node:
         case Plain():
             return [node]
@@ -150,7 +150,7 @@ class _Reader:
         return self.commands[line] - 1
 
     def more(self, between: str) -> bool:
-        """Read on into the next line."""
+        """Append the next line to the buffer. Return False at the end of the file."""
         if self.next >= len(self.lines):
             return False
         self.text += between
@@ -173,11 +173,11 @@ class _Reader:
             self.at += 1
 
     def word(self) -> str:
-        """The word that begins here, in small letters; it is not taken."""
+        """Return the next word in lowercase, without consuming it."""
         found = _WORD.match(self.text, self.at)
         return "" if found is None else found[0].lower()
 
-    # --- what joins commands, from the loosest to the tightest
+    # --- command operators, from lowest to highest precedence
 
     JOINS = ("&", "||", "&&", "|")
 
@@ -307,7 +307,7 @@ class _Reader:
         return Redirect(number, target.strip('"'), adds=adds)
 
     def operand(self, ends: str = "") -> str:
-        """The text up to a blank outside quotes."""
+        """Consume the text up to the next unquoted delimiter."""
         built, quoted = "", False
         while (char := self.peek()) and char != "\n":
             if char == '"':
@@ -409,7 +409,7 @@ class _Reader:
         return replace(loop, order=self.order(line) if loop.command else 0, body=self.joined(inside))
 
     def listed(self, line: int) -> str:
-        """What a loop goes over, up to the parenthesis that closes it."""
+        """Consume the set of a `for` loop, up to its closing parenthesis."""
         built, quoted = "", False
         while True:
             char = self.peek()

@@ -30,7 +30,10 @@ _CHCP = re.compile(
 
 
 class Batch(NamedTuple):
-    """`console`: the code page before any `chcp`; None if the file is read as Unicode. `remark`: `LINE: text`."""
+    """A decoded batch file.
+
+    `console`: the code page before any `chcp`, or None for a Unicode file. `remark`: a warning as `LINE: text`.
+    """
 
     text: Text
     console: int | None

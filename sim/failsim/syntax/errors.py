@@ -1,8 +1,8 @@
 """The error that the PowerShell and batch parsers raise."""
 
 
-class SyntaxProblem(ValueError):  # noqa: N818 - what is wrong with a text, not with the program
-    """The text is no script: what is wrong, and at which character."""
+class SyntaxProblem(ValueError):  # noqa: N818 - an error in the script, not in failsim
+    """A syntax error, with its message and character offset."""
 
     def __init__(self, problem: str, offset: int) -> None:
         self.problem = problem

@@ -26,11 +26,11 @@ _SAVE = "copy the email's text into a .txt file"
 
 
 class MailError(ValueError):
-    """Why a mail cannot be analyzed, and what to do."""
+    """An email cannot be analyzed. The message says why and what to do."""
 
 
 def is_encoded_mail(text: str, *, unknown_encoding: bool) -> bool:
-    """Whether the headers say that the body is not plain text as it stands, or name its unknown encoding."""
+    """Return whether the headers declare a MIME encoding, or a charset for text of unknown encoding."""
     headers = _HEADERS.match(text)
     return headers is not None and bool(
         _ENCODED.search(headers[0]) or (unknown_encoding and _CHARSET.search(headers[0]))

@@ -1,6 +1,6 @@
-"""A procedure's file as it was saved: its text, and how to save a changed text in the same way.
+"""Read a procedure file, and write changed text back with the same encoding and line endings.
 
-Errors:   `ScenarioError` for bytes that are not text, and for an unsupported format (`formats`).
+Errors:   `ScenarioError` for bytes that are not text, and for an unsupported format (see `unsupported_formats`).
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
-"""A YAML document with the place of every key and value, read by YAML 1.2's rules.
+"""YAML 1.2 loader that records the position of every key and value.
 
-PyYAML's libyaml composer gives the places, fast; but it is YAML 1.1, where the step key `on` is a boolean and `1:30`
-a number. So scalars are resolved here, by the 1.2 core schema. Anchors, aliases, tags and several documents are no
-part of the language: a scenario is read from top to bottom, and nothing in it grows.
+PyYAML's libyaml composer is fast and reports positions, but it implements YAML 1.1, where the step key `on` is a
+boolean and `1:30` is a number. So this module resolves scalars itself, by the 1.2 core schema. Anchors, aliases, tags
+and multiple documents are rejected, so that a scenario reads from top to bottom and nothing in it expands.
 
-Errors: `ScenarioError`, always one line: `FILE:LINE:COLUMN: what is wrong; what would be right`.
+Errors: `ScenarioError`, always one line: `FILE:LINE:COLUMN: problem; fix`.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from failsim.overwrite_guard import protect
 from failsim.syntax.yaml_errors import mistake
 
 SIZE_LIMIT = 4 << 20
-"""Bytes: a scenario is text that people write."""
+"""The maximum file size in bytes. Scenarios are written by hand."""
 
 DEPTH_LIMIT = 40
 
@@ -38,7 +38,7 @@ _WORDS = {"true": True, "True": True, "TRUE": True, "false": False, "False": Fal
 
 
 class ScenarioError(ValueError):
-    """A scenario that cannot be used: where, what is wrong, what would be right. `str()` is one line."""
+    """An invalid scenario. `str()` is one line with the location, the problem and the fix."""
 
     def __init__(self, file: str, line: int, column: int, problem: str) -> None:
         self.file = file
@@ -52,11 +52,11 @@ class ScenarioError(ValueError):
 
 
 class Item:
-    """A value of the document and where it stands (line and column from 1).
+    """A YAML value with its 1-based line and column.
 
-    `value` is a dict of text to Item, a list of Items, or a scalar; `keys` are the places of a dict's keys.
-    `plain`: the first character stands at the column itself (no quote before it). `padded`: how a number is written
-    that begins with noughts, where perhaps a text was meant.
+    `value` is a scalar, a list of nodes, or a dict from string to node. `keys` has the positions of a dict's keys.
+    `plain`: the value is unquoted, so it starts at `column`. `padded`: the source text of a number with leading zeros,
+    which may have been meant as a string.
     """
 
     __slots__ = ("column", "keys", "line", "padded", "plain", "value")
@@ -70,13 +70,12 @@ class Item:
         self.keys: dict[str, Item] = {}
 
     def place(self, offset: int) -> tuple[int, int]:
-        """Line and column of a character of its text, from 0, as far as the text stands in the file as it is."""
+        """Return the line and column of the character at `offset`. Exact only if the file has the text verbatim."""
         if not offset or "\n" in str(self.value):
             return self.line, self.column
         return self.line, self.column + offset + (0 if self.plain else 1)
 
     def get(self, key: str) -> Item | None:
-        """The item below that key."""
         assert isinstance(self.value, dict), f"{self.value!r} is not a mapping"
         found: Item | None = self.value.get(key)
         return found
@@ -86,7 +85,7 @@ class Item:
         return self.value.items()
 
     def data(self) -> Any:
-        """The value without places."""
+        """Return the value as plain data, without positions."""
         if isinstance(self.value, dict):
             return {key: item.data() for key, item in self.value.items()}
         if isinstance(self.value, list):
@@ -95,7 +94,7 @@ class Item:
 
 
 def item_of(data: Any) -> Item:
-    """Data as a document's items, which then stand nowhere."""
+    """Wrap plain data in nodes that have no position."""
     if isinstance(data, dict):
         item = Item({key: item_of(each) for key, each in data.items()}, 0, 0)
         item.keys = {key: Item(key, 0, 0) for key in data}
@@ -114,7 +113,7 @@ SCENARIO_FILE = Kind("a scenario is a YAML file", SCENARIO_SUFFIXES)
 
 
 def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
-    """The bytes of a file that people write, a pipe included. Raises ScenarioError for one that is none."""
+    """Read an input file or a pipe. Raises ScenarioError if it is unreadable or too large."""
     if not file:
         raise ScenarioError("''", 1, 1, f"the file name is empty; {kind.words}")
     if any("\ud800" <= char <= "\udfff" for char in file):  # bytes that Python could not read as text (PEP 383)
@@ -124,10 +123,10 @@ def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
     protect(path)
     try:
         with path.open("rb") as opened:
-            data = opened.read(SIZE_LIMIT + 1)  # never more: a device has no size, and may have no end
+            data = opened.read(SIZE_LIMIT + 1)  # bounded: a device has no size and may never end
     except FileNotFoundError:
         raise ScenarioError(file, 1, 1, f"file not found{_there(path, kind.suffixes)}") from None
-    except (OSError, ValueError) as error:  # ValueError: no name of a file (it has a NUL)
+    except (OSError, ValueError) as error:  # ValueError: the name contains a NUL
         reason = getattr(error, "strerror", None) or error
         raise ScenarioError(file, 1, 1, f"cannot read the file ({reason}); check the path and permissions") from None
     if len(data) > SIZE_LIMIT:
@@ -136,7 +135,6 @@ def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
 
 
 def _there(path: Path, suffixes: tuple[str, ...]) -> str:
-    """What may have been meant by a file that is not there."""
     if set("*?[") & set(path.name):
         return "; no file matches the pattern"
     try:
@@ -148,7 +146,7 @@ def _there(path: Path, suffixes: tuple[str, ...]) -> str:
 
 
 def compose(data: bytes, file: str) -> Item:
-    """The document's one value, with places. Raises ScenarioError."""
+    """Parse a YAML document and return its root node. Raises ScenarioError."""
     if data.startswith((b"\xff\xfe", b"\xfe\xff")) or b"\0" in data[:2]:
         raise ScenarioError(
             file, 1, 1, "the file is UTF-16 (the default for '>' in Windows PowerShell); save it as UTF-8"
@@ -187,7 +185,7 @@ def _character(char: str) -> str:
 
 
 def _refuse(text: str, file: str, loader: Any) -> None:
-    """Refuse what YAML has and the language has not, before anything is built from it."""
+    """Reject unsupported YAML features before any nodes are built."""
     depth = documents = 0
     for event in yaml.parse(text, Loader=loader):
         mark = event.start_mark
@@ -246,7 +244,7 @@ def _scalar(text: str) -> Any:
     if text in _WORDS:
         return _WORDS[text]
     if _INTEGER.match(text):
-        return int(text[:40])  # what has more digits fits nowhere, and Python would refuse to read thousands of them
+        return int(text[:40])  # longer numbers are out of range anyway, and Python rejects thousands of digits
     if len(text) <= 40:
         if _HEX.match(text):
             return int(text, 16)
@@ -275,7 +273,7 @@ def one_of(words: Iterable[object]) -> str:
 
 
 def nearest(word: str, known: Iterable[str]) -> str:
-    """`; did you mean 'X'?`, or the known words where none is near."""
+    """Return `; did you mean 'X'?`, or a list of the known words if none is close."""
     names = list(dict.fromkeys(known))
     folded = {name.lower(): name for name in names}
     begun = max((name for name in folded if len(name) > 1 and word.lower().startswith(name)), key=len, default=None)

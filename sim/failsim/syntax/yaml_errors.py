@@ -1,10 +1,10 @@
-"""What is wrong with a text that is not YAML, in words for who wrote it.
+"""Translate YAML parser errors into messages that say what to fix.
 
-libyaml says what its grammar missed where ("did not find expected key"); people want to know which character to
-mend. The few mistakes behind nearly all such messages are told apart here by the character and the line at which the
-grammar gave up. Both of PyYAML's parsers are understood, the C one and the one in Python, whose words differ.
+libyaml reports what its grammar expected ("did not find expected key"), not which character is wrong. A few mistakes
+cause nearly all such errors, and this module identifies them from the character and line where parsing failed. It
+handles both of PyYAML's parsers (C and Python), whose messages differ.
 
-Holds: a place (line and column from 1), what is wrong, and after `; ` what would be right.
+Holds: each result has a 1-based line and column, and a message of the form `problem; fix`.
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ import re
 import yaml
 
 NO_BREAK = "\u00a0\u202f\u2007"
-"""Blanks of web pages and word processors, which YAML takes for letters."""
+"""No-break spaces from web pages and word processors, which YAML treats as ordinary characters."""
 
 _BREAK = re.compile("\r\n|[\r\n\x85\u2028\u2029]")
 
 
 def mistake(error: yaml.MarkedYAMLError, text: str) -> tuple[int, int, str]:
-    """Line, column and what to say."""
+    """Return the line, column and message for a parser error."""
     at, begun = error.problem_mark or error.context_mark, error.context_mark
     if at is None:
         return 1, 1, f"{error.problem or error.context}; check quotes, brackets and indentation"
@@ -35,7 +35,7 @@ def mistake(error: yaml.MarkedYAMLError, text: str) -> tuple[int, int, str]:
 
 
 def _wrong_blank(line: str) -> tuple[int, str] | None:
-    """A blank that YAML does not take for one: a tab before the line's first word, a no-break space anywhere."""
+    """Find white space that YAML does not accept: a tab in the indentation, or a no-break space anywhere."""
     tab = line[: len(line) - len(line.lstrip(" \t-"))].find("\t")
     if tab >= 0:
         return tab + 1, "the line is indented with a tab; use spaces"

@@ -1,6 +1,6 @@
-"""A scenario's document as YAML that reads like the library's: what is short stands on one line, steps stand apart.
+"""YAML writer in the style of the scenario library: short values on one line, steps in block style.
 
-Holds:   what is written is read back equal, by `failsim.syntax.yaml_document` (YAML 1.2's rules: `on` is a text).
+Holds:   `failsim.syntax.yaml_document` reads the output back as equal data (in YAML 1.2, `on` is a string).
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ OPEN = {
     ("choices",),
     ("expect",),
 }
-"""What never stands on one line; `*` is any name, or an entry of a list."""
+"""Paths that are never written on one line. `*` matches any key or list entry."""
 
 Path = tuple[str, ...]
 
 _MARKS = r"-A-Za-z0-9_+.\\/()*'\",$%=@~<>;?|"
 _BEYOND = r"[^\0-\xa0\U00010000-\U0010ffff]"
-"""U+00A1 to U+FFFF, by what they are not: as a range they take a twentieth of a call's start to compile."""
+"""U+00A1 to U+FFFF as a negated class, because compiling it as a range takes 5% of the startup time."""
 _PLAIN = re.compile(rf"(?:[A-Za-z0-9_+.\\/]|{_BEYOND})(?:[{_MARKS} :]|{_BEYOND})*+(?<![ :])\Z")
 _NO_TEXT = re.compile(
     r"([-+]?[0-9]+|0x[0-9a-fA-F]+|0o[0-7]+|[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?"
@@ -38,7 +38,7 @@ _NO_TEXT = re.compile(
 
 
 def write(document: dict[str, Any]) -> str:
-    """The document as a file's text."""
+    """Return the document as YAML text."""
     return "\n".join(_map(document, ())) + "\n"
 
 
@@ -67,12 +67,12 @@ def _map(entries: dict[str, Any], path: Path) -> Iterator[str]:
 
 
 def _stands_in_lines(text: str) -> bool:
-    """Whether a text of several lines can be written as it is."""
+    """Return whether a multi-line string can be written as a literal block scalar."""
     return text.strip("\n") != "" and "\n" in text and text.replace("\n", "").replace("\t", "").isprintable()
 
 
 def _open(path: Path, key: str) -> Path:
-    """The path below, by a name of OPEN where it has one."""
+    """Return the child path, with the key itself if BLOCK_STYLE lists it and `*` otherwise."""
     return (*path, key) if (*path, key) in OPEN else (*path, "*")
 
 

@@ -1,7 +1,7 @@
-"""Parses PowerShell's declarations: attributes, parameters, classes, enumerations and DSC resources.
+"""Parser for PowerShell declarations: attributes, parameters, classes, enums and DSC resources.
 
 Sources:  about_Functions_Advanced_Parameters, about_Classes, about_Enum, about_Using; "DSC Configurations".
-Errors:   `SyntaxProblem`, with the offset.
+Errors:   `ParseError`, with the offset.
 """
 
 from __future__ import annotations
@@ -36,10 +36,10 @@ def short_names(namespace: str) -> dict[str, str]:
 
 
 class Declarations(Expressions):
-    """The arguments of attributes that contain commands are collected in `not_run`."""
+    """The parser layer for declarations. Attribute arguments that contain commands are collected in `not_run`."""
 
     def attribute(self) -> bool:
-        """An attribute such as `[CmdletBinding()]`; False if it is a type."""
+        """Consume an attribute such as `[CmdletBinding()]`. Return False if there is none, as for a type."""
         found = _ATTRIBUTE.match(self.text, self.at)
         if found is None:
             return False
@@ -61,7 +61,7 @@ class Declarations(Expressions):
         return True
 
     def attributes(self) -> list[str]:
-        """The text of each attribute that comes next."""
+        """Consume consecutive attributes, and return the text of each."""
         found, start = [], self.at
         while self.attribute():
             found.append(self.text[start : self.at])
@@ -96,7 +96,7 @@ class Declarations(Expressions):
             self.another(of="parameters")
 
     def definition(self, begin: int, word: str) -> Node:
-        """A class or an enumeration, after its keyword. Enumerations are known before the first line runs."""
+        """Parse a class or an enum after its keyword. Enums are defined before the first line runs."""
         head = re.compile(r"[^{}]*\{").match(self.text, self.at)
         if head is None:
             raise self.problem(f"missing '{{' after the {word} name", begin)

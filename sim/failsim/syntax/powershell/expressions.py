@@ -1,7 +1,7 @@
-"""PowerShell's expressions: operators, members, calls, indexes, lists and tables.
+"""Parser for PowerShell expressions: operators, members, calls, indexes, arrays and hashtables.
 
 Sources:  about_Operators, about_Operator_Precedence, about_Arrays, about_Hash_Tables; MS-PSLS 7.
-Errors:   `SyntaxProblem`, with the offset.
+Errors:   `ParseError`, with the offset.
 """
 
 from __future__ import annotations
@@ -39,10 +39,10 @@ _AFTER_TYPE = "\r\n;|&)]},=>*/%?"
 
 
 class Expressions(Scanner):
-    """Reads values; what stands in braces and brackets is a matter of `reading`."""
+    """The parser layer for expressions. Nested statements and script blocks are left to `parser`."""
 
     def expression(self, *, one: bool = False) -> Node:
-        """A whole expression; `one`: a comma ends it."""
+        """Parse an expression. With `one`, a comma ends it."""
         begin = self.at
         value = self.binary(0, one=one)
         back = self.at
@@ -71,9 +71,9 @@ class Expressions(Scanner):
         return found
 
     def binary(self, level: int, *, one: bool = False) -> Node:
-        """Operators of this level and those that bind tighter; `one`: a comma ends it.
+        """Parse operators of this precedence level and higher. With `one`, a comma ends the expression.
 
-        Operators of one level make one flat node, however many there are (see `chained`).
+        Operators of the same level form one flat node (see `chain_node`).
         """
         begin = self.at
         left = self.unary() if one else self.literal_list()
@@ -116,7 +116,7 @@ class Expressions(Scanner):
         return self._listed(self.unary)
 
     def _listed(self, one: Callable[[], Node]) -> Node:
-        """What `one` reads, or an array of several with commas between them."""
+        """Parse one item with `one`, or a comma-separated array of them."""
         begin = self.at
         found = [one()]
         while True:
@@ -181,7 +181,7 @@ class Expressions(Scanner):
         return found is not None and found["name"].lower() not in UNARY
 
     def postfix(self, value: Node, *, in_command: bool = False) -> Node:
-        """What follows without a blank: members, calls, indexes, `++`."""
+        """Parse member accesses, calls, indexes and `++` that directly follow a value."""
         while self.at < len(self.text):
             begin = self.at
             if self.sees("?.") or self.sees("?["):
@@ -255,7 +255,7 @@ class Expressions(Scanner):
             self.another(of="arguments")
 
     def another(self, of: str) -> None:
-        """Take the comma before the next of these; none is needed before the parenthesis, and none may stand there."""
+        """Consume the comma between list items. A trailing comma is an error."""
         if self.takes(","):
             self.breaks()
             if self.sees(")"):
@@ -348,7 +348,7 @@ class Expressions(Scanner):
         if self.newer is None:
             self.newer = what, self.at
 
-    # What `reading` knows.
+    # Implemented by subclasses.
 
     def attribute(self) -> bool:
         raise NotImplementedError
@@ -369,7 +369,7 @@ def chained(kind: str, begin: int, first: Node, rest: list[Any]) -> Node:
 
 
 def links(parts: Sequence[Any]) -> Iterator[tuple[str, Node]]:
-    """Each operator in the parts of such a node, with its right operand."""
+    """Yield each operator of a `chain_node` with its right operand."""
     return zip((parts[0], *parts[3::2]), parts[2::2], strict=True)
 
 
@@ -392,4 +392,4 @@ def as_target(value: Node) -> Node:
 
 
 _LEVELS: tuple[str | Sequence[str] | frozenset[str], ...] = (LOGIC, BITWISE, COMPARISONS, "+-", "*/%", ("f",), ".")
-"""Operators from those that bind least; a text has those of one character each."""
+"""Operators from lowest to highest precedence. A string lists single-character operators."""

@@ -1,8 +1,8 @@
-"""What PowerShell's grammar is made of: blanks, names, numbers and quoted texts, read one after the other.
+"""Lexer for PowerShell: white space, names, numbers and strings, scanned on demand by the parser.
 
-Sources:  about_Quoting_Rules, about_Special_Characters, about_Numeric_Literals; curly quotes and long dashes are quotes
-          and dashes there.
-Errors:   `SyntaxProblem`, with the offset.
+Sources:  about_Quoting_Rules, about_Special_Characters, about_Numeric_Literals. PowerShell accepts typographic quotes
+          and dashes as ordinary ones.
+Errors:   `ParseError`, with the offset.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any
 from failsim.syntax.errors import SyntaxProblem
 
 Node = tuple[Any, ...]
-"""A kind, the offset at which it begins, and its parts."""
+"""A syntax tree node: `(kind, offset, *parts)`."""
 
 SINGLE, DOUBLE, DASH = "'‘’‚‛", '"“”„', "-–—―"
 _BLANKS = r"`?[^\S\r\n]++|`\r?\n|<#.*?#>"
@@ -27,9 +27,9 @@ NUMBER = re.compile(
     re.IGNORECASE,
 )
 VARIABLE = re.compile(r"\$(?:\{(?P<braced>(?:`.|[^}`])+)\}|(?P<plain>\w[\w?]*(?::[\w?](?:[\w?]|:(?!:))*)?|[?$^]))")
-"""A question mark is a letter there: `"$port?"` has the variable `port?`."""
+"""`$name`, `$scope:name` or `${name}`. `?` can be part of a name: `"$port?"` uses the variable `port?`."""
 NO_VARIABLE = re.compile(r":(?!:)")
-"""Behind a variable without braces, this makes it the name of a drive: `"$node: up"` is an error."""
+"""A colon after a variable without braces makes it a drive name: `"$node: up"` is an error."""
 PARAMETER = re.compile(
     rf"[{DASH}](?P<name>[A-Za-z_?][^\s:.;|&(){{}},\[{SINGLE}{DOUBLE}]*+)(?![{SINGLE}{DOUBLE}])(?P<colon>:)?"
 )
@@ -37,7 +37,7 @@ OPERATOR = re.compile(rf"[{DASH}](?P<name>[A-Za-z]+)")
 ASSIGNS = re.compile(rf"\?\?=|[{DASH}+*/%]?=")
 END_OF_WORD = re.compile(r"[\s;|&(){},]|\Z")
 GOES_ON = re.compile(rf"{END_OF_WORD.pattern}|[.\[=]|::")
-"""Behind a variable among the arguments: it is one of its own, and not the beginning of a longer word."""
+"""Matches after a variable that is an argument by itself, rather than the start of a longer word."""
 END_OF_NUMBER = re.compile(rf"[{DASH}\s;|&(){{}},\[\]=+*/%<>.!#]|\Z")
 REDIRECTION = re.compile(r"(?:[1-6*]?>>?(?:&[12])?|<)")
 LABEL = re.compile(r":([A-Za-z_]\w*)")
@@ -54,14 +54,14 @@ ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "0": "\0", "a": "\a", "b": "\b", "f"
 UNITS = {"kb": 2**10, "mb": 2**20, "gb": 2**30, "tb": 2**40, "pb": 2**50}
 HERE = re.compile(rf"@([{SINGLE}{DOUBLE}])[ \t]*(\r?\n)")
 CLOSES = re.compile(rf"\r?\n[{SINGLE}]@"), re.compile(rf"\r?\n[{DOUBLE}]@")
-"""How texts of several lines end: one as it is written, and one with variables."""
+"""The terminators of single-quoted and double-quoted here-strings."""
 _VERBATIM = re.compile(f"((?:[^{SINGLE}]+|[{SINGLE}]{{2}})*+)[{SINGLE}]")
 _ORDINARY = re.compile(f"[^{DOUBLE}`$\r\n]+")
 NEVER_CLOSED = "unterminated here-string; the closing quote and '@' must be at the start of a line"
 DEEPEST = 80
 """The limit for the nesting of blocks, pipelines and operands. A pair of brackets usually counts twice."""
 HIGHEST = 200
-"""The limit for the height of a syntax tree, in nested tuples and lists. Whatever walks a tree may then recurse."""
+"""The maximum height of a syntax tree, in nested tuples and lists, so that tree walkers can recurse safely."""
 TOO_DEEP = "this statement is nested too deeply to analyze; split it into several statements"
 
 
@@ -69,14 +69,14 @@ _ENUM = re.compile(r"(?:^|[];}])[ \t]*enum\s+(\w+)\s*(?::\s*\w+\s*)?\{([^{}]*)(?
 
 
 def defined(text: str) -> Iterator[tuple[str, str]]:
-    """The enumerations that a script defines, as `enumerations` takes them; they are known before its first line."""
+    """Yield the enums that a script defines, in the form `enumerations` expects. They exist before it starts."""
     for name, body in _ENUM.findall(text):
         members = re.sub(r"#.*|[^\S\n]", "", body).replace(";", "\n").split()
         yield name.lower(), f"{name}{{{','.join(members)}}}"
 
 
 class Scanner:
-    """Reads from `at` on; each method takes what its name says and leaves `at` behind it."""
+    """A cursor over the source text. Each method consumes the token that it is named for and advances `at`."""
 
     def __init__(self, text: str) -> None:
         self.text = text
@@ -125,7 +125,7 @@ class Scanner:
         return self.text.startswith(text, gap.end() if gap else self.at + length)
 
     def word(self) -> str:
-        """The name that begins here, in small letters, without taking it."""
+        """Return the next word in lowercase, without consuming it."""
         found = WORD.match(self.text, self.at)
         return found[0].lower() if found else ""
 
@@ -179,7 +179,7 @@ class Scanner:
         return joined(begin, self._expandable(begin))
 
     def _lines(self, begin: int, here: re.Match[str]) -> Node:
-        """A text of several lines; the breaks behind its first quote and before its last one are no part of it."""
+        """Scan a here-string. The first and last line breaks are not part of its value."""
         start, closes = here.end(), CLOSES[here[1] in DOUBLE]
         self.at = start
         empty = closes.match(self.text, start - len(here[2]))
@@ -195,7 +195,7 @@ class Scanner:
         return "const", begin, self.text[start : end.start()]
 
     def _expandable(self, begin: int, closes: re.Pattern[str] | None = None) -> list[Any]:
-        """A text with variables, up to its quote, or to what closes one of several lines."""
+        """Scan an expandable string up to its closing quote or here-string terminator."""
         parts: list[Any] = []
         text: list[str] = []
         while self.at < len(self.text):
@@ -221,7 +221,7 @@ class Scanner:
         raise self.problem('missing closing quote (")' if closes is None else NEVER_CLOSED, begin)
 
     def _escaped(self) -> str:
-        r"""What a backtick and the character behind it stand for."""
+        """Consume a backtick escape and return its character."""
         self.at += 1
         char = self.text[self.at : self.at + 1]
         self.at += 1
@@ -232,7 +232,7 @@ class Scanner:
         return ESCAPES.get(char, char)
 
     def primary(self) -> Node:
-        """A value, which `$( )` and variables within a text need: see `expressions`."""
+        """Parse a variable or `$( )` inside a string. Implemented in `expressions`."""
         raise NotImplementedError
 
 
@@ -253,7 +253,7 @@ def unsupported(begin: int, what: str, statements: list[Node]) -> Node:
 
 
 def joined(begin: int, parts: Sequence[Any]) -> Node:
-    """A text of pieces; one without variables is a constant."""
+    """Build a string node from parts. Without variables, it is a constant."""
     kept: list[Any] = []
     for part in parts:
         if isinstance(part, tuple) and part[0] == "const":

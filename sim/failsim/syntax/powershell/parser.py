@@ -1,11 +1,11 @@
-r"""PowerShell's grammar: a text becomes a tree of tuples, each with its kind and where it begins.
+r"""Recursive-descent parser for PowerShell. The syntax tree consists of `(kind, offset, *parts)` tuples.
 
-Words are read in two ways, as the shell does: where a statement begins with a variable, a quote, a number or a bracket
-it is an expression (`$a + 1`), else a command with arguments (`reg add HKLM\A /v B`).
+Like PowerShell, it has two modes. A statement that starts with a variable, quote, number or bracket is an expression
+(`$a + 1`). Anything else is a command with arguments (`reg add HKLM\A /v B`).
 
-Sources:  the language specification of Windows PowerShell (MS-PSLS), about_Parsing, about_Operators,
-          about_Quoting_Rules, about_Special_Characters; curly quotes and long dashes are quotes and dashes there.
-Errors:   `SyntaxProblem`, with the offset.
+Sources:  the Windows PowerShell language specification (MS-PSLS), about_Parsing, about_Operators, about_Quoting_Rules,
+          about_Special_Characters. PowerShell accepts typographic quotes and dashes as ordinary ones.
+Errors:   `ParseError`, with the offset.
 """
 
 from __future__ import annotations
@@ -44,21 +44,21 @@ from failsim.syntax.powershell.lexer import (
 
 
 def version_of(text: str) -> int:
-    """The version that a script requires; 5 where it says nothing."""
+    """Return the major version in `#Requires -Version`, or 5 by default."""
     required = REQUIRES.search(text)
     return int(required[1]) if required else 5
 
 
 def read(text: str) -> Node:
-    """A script as a tree. Raises SyntaxProblem."""
+    """Return the syntax tree of a script. Raises ParseError."""
     return Reader(text).whole()
 
 
 class Reader(Declarations):
-    """Reads scripts, statements and commands."""
+    """The parser for scripts, statements and commands."""
 
     def whole(self) -> Node:
-        """All of the text. Raises SyntaxProblem."""
+        """Parse the entire text. Raises ParseError."""
         try:
             script = self.script(0)
         except RecursionError:  # only if the caller has already used much of Python's stack
@@ -74,7 +74,7 @@ class Reader(Declarations):
     # --- scripts and blocks
 
     def script(self, begin: int) -> Node:
-        """A script or what stands in a script block: parameters, and named blocks or statements."""
+        """Parse the body of a script or script block: parameters, then named blocks or statements."""
         self.deeper()
         self.skip(SEPARATORS)
         outer, self.not_run = self.not_run, []
@@ -116,7 +116,7 @@ class Reader(Declarations):
         return statements
 
     def statements(self) -> list[Node]:
-        """Statements up to what closes them."""
+        """Parse statements up to a closing bracket or the end of the text."""
         found: list[Node] = []
         while True:
             self.skip(SEPARATORS)
@@ -366,7 +366,7 @@ class Reader(Declarations):
         return word, begin, name or None
 
     def _give(self, begin: int, _: str | None, word: str) -> Node:
-        """`return`, `exit` and `throw`, with what stands behind them."""
+        """Parse `return`, `exit` or `throw`, with an optional value."""
         self.blank()
         value = None
         if self.at < len(self.text) and self.text[self.at] not in "\r\n;})#":
@@ -448,7 +448,7 @@ class Reader(Declarations):
         return ("pipeline", begin, elements) if len(elements) > 1 or elements[0][0] == "command" else elements[0]
 
     def _first(self) -> Node:
-        """What a pipeline begins with: an expression, an assignment or a command."""
+        """Parse the first element of a pipeline: an expression, an assignment or a command."""
         begin = self.at
         if not self._is_expression():
             return self.command()
@@ -511,7 +511,7 @@ class Reader(Declarations):
         return "command", begin, operator, name, arguments, self.at
 
     def _redirection(self) -> None:
-        """Where output goes: a file gets it as from Out-File."""
+        """Parse a redirection. Output to a file becomes a call to Out-File."""
         redirected = REDIRECTION.match(self.text, self.at)
         assert redirected is not None
         self.at = redirected.end()
@@ -544,7 +544,7 @@ class Reader(Declarations):
         if parameter is not None:
             self.at = parameter.end()
             if not parameter["colon"]:
-                # A bracket goes on with the word: -a[1] is no parameter.
+                # A bracket continues the word: -a[1] is not a parameter.
                 return "parameter", begin, parameter["name"], None
             self.blank()
             return "parameter", begin, parameter["name"], self.argument()
@@ -573,12 +573,12 @@ class Reader(Declarations):
         if number is not None and END_OF_WORD.match(self.text, number.end()):
             self.at = number.start()
             value = self.number()
-            # A number below zero is a text there, which becomes one where it is needed.
+            # A negative number is a string in argument mode, and is converted when needed.
             return ("const", begin, self.text[begin : self.at]) if number.start() > begin else value
         return self._generic()
 
     def _name(self) -> Node:
-        r"""A command's name: what looks like a variable in it is none, and a file is written only behind a blank."""
+        """Parse a command name. Variables are not expanded in it, and `>` redirects only after white space."""
         begin, text = self.at, ""
         while self.at < len(self.text) and not END_OF_WORD.match(self.text, self.at):
             start = self.at
@@ -630,7 +630,6 @@ class Reader(Declarations):
 
 
 def _holds(value: Node) -> bool:
-    """Whether something can be assigned to this."""
     kind, _, *parts = value
     if kind == "array":
         return all(map(_holds, parts[0]))
@@ -642,7 +641,7 @@ SPLAT = re.compile(r"@(\w+(?::\w+)*)")
 USING = re.compile(r"using\s+(?:namespace|module|assembly)\s", re.IGNORECASE)
 _BLOCKS = ("begin", "process", "end", "dynamicparam", "clean")
 _SIGNED = "-+$(0123456789.'\" ![@{,"
-"""With what a value behind a sign begins."""
+"""The characters that can start the operand of a unary `+` or `-`."""
 _STATEMENTS = {
     "if": "if",
     "while": "while",
@@ -670,4 +669,4 @@ _CLOSED = (
     *("if", "while", "do", "for", "foreach", "switch", "function", "try", "trap"),
     *("break", "continue", "background", "nothing", "unsupported"),
 )
-"""Statements whose end is plain: another may follow on the same line."""
+"""Statements that need no separator: another may follow on the same line."""

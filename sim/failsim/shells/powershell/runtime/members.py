@@ -1,7 +1,7 @@
-"""What values have: properties and indexes.
+"""Property access and indexing.
 
-Sources:  about_Properties, about_Arrays, about_Hash_Tables, about_Member-Access_Enumeration; recorded answers of the
-          shell.
+Sources:  about_Properties, about_Arrays, about_Hash_Tables, about_Member-Access_Enumeration; recorded PowerShell
+          output.
 """
 
 from __future__ import annotations
@@ -38,21 +38,21 @@ from failsim.shells.reasons import Reason, remedy_of
 
 KEY = "Microsoft.Win32.RegistryKey"
 VIEW = "*view"
-"""The property of a hive's root that says whether it was opened as 32-bit programs see it."""
+"""The internal property of a hive's root that records whether it was opened in the 32-bit view."""
 WRITABLE = "*writable"
 """The property of a key that is open for writing."""
 NODE = "*node"
-"""The property of a key that was opened on another node: which; None: it is where the script runs."""
+"""The internal property that names the node on which a key was opened; None for the script's own node."""
 
 
 def base_key(node: str | None = None, view: int = NATIVE) -> Thing:
-    """HKEY_LOCAL_MACHINE as an object of .NET."""
+    """Return HKEY_LOCAL_MACHINE as a .NET RegistryKey."""
     root = "HKEY_LOCAL_MACHINE"
     return Thing(KEY, (("Name", root), (NODE, node), (VIEW, view), (WRITABLE, True)), root)
 
 
 def is_error(thrown: Any, kind: str) -> bool:
-    """Whether `catch [kind]` takes what was thrown."""
+    """Return whether `catch [kind]` catches the thrown object."""
     wanted = kind.lower().rpartition(".")[2]
     if wanted in ("exception", "systemexception", "runtimeexception") or not isinstance(thrown, Thing):
         return True
@@ -100,7 +100,7 @@ def get(of: Any, name: str) -> Any:
 
 
 def held(of: Any, name: Any) -> Any:
-    """`$of.name` in an expression: a table's key need not be a string, and an empty pipeline's output stays that."""
+    """Evaluate `$of.name` in an expression. Hashtable keys need not be strings, and NOTHING is preserved."""
     key = name if isinstance(of, Table) and isinstance(name, int) else text_of(name)
     if isinstance(of, Table | Thing) and of.has(key) and of.held(key) is NOTHING:  # type: ignore[arg-type]
         return NOTHING
@@ -159,9 +159,9 @@ _WHOLE = {
 }
 """The types whose properties are all known here, with those of them that may be missing from the model."""
 WHOLE = "*whole"
-"""The property of an object that has no more than it was handed on with."""
+"""The internal property that marks an object as having no properties beyond the listed ones."""
 MORE = "*more"
-"""The property of a key's values that names the key where it has more than a scenario lists."""
+"""The internal property that names a registry key if it has more values than the scenario lists."""
 
 
 def lacks(of: Thing, name: str) -> bool:
@@ -171,7 +171,7 @@ def lacks(of: Thing, name: str) -> bool:
 
 
 def not_known(of: Thing, name: str) -> Unknown:
-    """A property that an object has, and that is not modelled."""
+    """Return the Unknown for a property that is not modelled."""
     what = of.get(MORE) or (not of.has(OPAQUE) and text_of(of)) or of.kind.rpartition(".")[2]
     return Unknown(Reason(f"depends on the property '{name}' of {what}, which is unknown", remedy_of(what)))
 

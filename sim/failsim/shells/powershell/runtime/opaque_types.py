@@ -19,12 +19,12 @@ _RETURNS_NOTHING = ("open", "close", "dispose", "connect", "load", "loadxml", "a
 
 
 def thing(kind: str, methods: str = harmless_methods.ALL, **properties: Any) -> Thing:
-    """An object with these harmless methods, or with harmless ones only."""
+    """Create an opaque object with the given harmless methods. By default, all methods are harmless."""
     return Thing(kind, ((OPAQUE, methods), *properties.items()))
 
 
 def made(kind: str, given: list[Any]) -> Thing | None:
-    """A new object; None if its type is not in the table."""
+    """Create an instance of a listed type. Return None for any other type."""
     name = harmless_methods.type_named(kind)
     if name is None:
         return None
@@ -41,7 +41,7 @@ def is_harmless(of: Any, method: str) -> bool:
 
 
 def result(kind: str, method: str, given: list[Any]) -> Any:
-    """What a harmless method returns, and what it puts into its `[ref]` arguments."""
+    """Return the result of a harmless method, and set its `[ref]` arguments to Unknown."""
     unknown = Unknown(f"depends on the result of method .{method}() of [{kind}], which is not simulated")
     for each in given:
         if isinstance(each, Reference):

@@ -1,7 +1,7 @@
-"""PowerShell's operators: what two values come to.
+"""PowerShell's unary and binary operators.
 
 Sources:  about_Operators, about_Arithmetic_Operators, about_Comparison_Operators, about_Split, about_Join; MS-PSLS 7;
-          recorded answers of the shell.
+          recorded PowerShell output.
 """
 
 from __future__ import annotations
@@ -50,11 +50,11 @@ from failsim.shells.powershell.runtime.values import (
 )
 
 LONGEST = 1_000_000
-"""So long may a text or an array become: scripts that ask for more are stopped."""
+"""The maximum length of a string or an array. A script that exceeds it is stopped."""
 
 
 def binary(operator: str, left: Any, right: Any) -> Any:
-    """The value of `left OPERATOR right`. Raises Trouble."""
+    """Evaluate `left OPERATOR right`. Raises ScriptError."""
     if operator in _ARITHMETIC:
         return _ARITHMETIC[operator](left, right)
     if operator == "..":
@@ -96,7 +96,7 @@ def binary(operator: str, left: Any, right: Any) -> Any:
 
 
 def unary(operator: str, value: Any) -> Any:
-    """The value of `OPERATOR value`. Raises Trouble."""
+    """Evaluate `OPERATOR value`. Raises ScriptError."""
     match operator:
         case "not":
             return not truth(value)
@@ -184,7 +184,7 @@ def _multiply(left: Any, right: Any) -> Any:
 
 
 def _calculated(operator: str, left: Any, right: Any) -> Any:
-    """Numbers, or what becomes one."""
+    """Apply an arithmetic operator after converting both operands to numbers."""
     wanted = "System.Double" if isinstance(left, float) or isinstance(right, float) else "System.Int32"
     one = as_number(left, wanted)
     if one is None:
@@ -224,7 +224,7 @@ def _with_whole(operator: str, one: int, other: int) -> Any:
 
 
 def _wider(one: type, other: type) -> type:
-    """The type of a calculation with both."""
+    """Return the result type of arithmetic on these two integer types."""
     small = [kind for kind in (one, other) if WHOLE[kind][1] > 2**31 - 1]
     if not small:
         return int
@@ -313,8 +313,8 @@ def _bit_pattern(number: Any) -> int:
     return round(number) if isinstance(number, float | Decimal) else int(number)
 
 
-class TooMuch(Exception):  # noqa: N818 - no error of the script's
-    """A value becomes larger than any procedure needs."""
+class TooMuch(Exception):  # noqa: N818 - not an error in the script
+    """A string or an array exceeds MAX_LENGTH."""
 
 
 def _short_enough(value: Any) -> Any:
@@ -327,7 +327,7 @@ def _short_enough(value: Any) -> Any:
 
 
 def _known(*both: Any) -> None:
-    """Raises Unclear where one of them is not known, or another text in reality."""
+    """Raise UnknownValueError if the comparison depends on an Unknown or Assumed value, or on today's date."""
     for value, other in (both, both[::-1]):
         if type(value) is Unknown:
             raise Unclear(value)
@@ -338,7 +338,7 @@ def _known(*both: Any) -> None:
 
 
 def _numbers(left: Any, right: Any) -> tuple[Any, Any]:
-    """A member of an enumeration is compared by its number, with what becomes one, and with numbers."""
+    """Replace enum members with their numbers for a comparison, converting the other operand if needed."""
     if isinstance(left, Member) and isinstance(right, str):
         if isinstance(right, Member):
             return left.number, right.number
@@ -349,7 +349,7 @@ def _numbers(left: Any, right: Any) -> tuple[Any, Any]:
 
 
 def order_texts(one: str, other: str, *, cased: bool = False) -> int:
-    """Below 0 where the first text sorts before the second. Raises Unclear where that depends on the culture."""
+    """Compare two strings three-way. Raises UnknownValueError if their order depends on the culture."""
     left, right = one.lower(), other.lower()
     if left == right:  # lowercase comes first
         return (one < other) - (one > other) if cased else 0
@@ -360,7 +360,7 @@ def order_texts(one: str, other: str, *, cased: bool = False) -> int:
 
 
 def order(left: Any, right: Any, *, cased: bool = False) -> int:
-    """Below 0 where the first value is less than the second, which becomes one of its type. Raises Trouble."""
+    """Compare two values three-way, converting the right one to the left one's type. Raises ScriptError."""
     _known(left, right)
     left, right = _numbers(left, right)
     if left is None or right is None:
@@ -396,7 +396,7 @@ def order(left: Any, right: Any, *, cased: bool = False) -> int:
 
 
 def _order_null(left: Any, right: Any) -> int:
-    """Nothing is less than everything but numbers below zero."""
+    """Compare with `$null`, which is less than everything except negative numbers."""
     if left is None and right is None:
         return 0
     other = right if left is None else left
@@ -405,7 +405,7 @@ def _order_null(left: Any, right: Any) -> int:
 
 
 def equal(left: Any, right: Any, cased: bool = False) -> bool:
-    """`left -eq right`, of two that are no arrays."""
+    """Evaluate `left -eq right` for scalars."""
     _known(left, right)
     left, right = _numbers(left, right)
     if left is None or right is None:
@@ -455,7 +455,7 @@ def _beyond_limit(what: str) -> Unclear:
 
 @functools.lru_cache(512)
 def wildcard(pattern: str, cased: bool = False) -> safe_patterns.Pattern:
-    """`*`, `?`, `[a-c]` and a backtick before what means itself (about_Wildcards)."""
+    """Compile a wildcard pattern: `*`, `?`, `[a-c]` and backtick escapes (about_Wildcards)."""
     safe_patterns.check_length(pattern, _beyond_limit)
     parts = [""]
     for piece in re.finditer(r"`(.)|\[([^\]]+)\]|([*?])|(.)", pattern, re.DOTALL):
@@ -479,7 +479,7 @@ _ONLY_DOTNET = re.compile(r"(?<!\\)(?:\\\\)*\\(?:[pP]\{|[GZe]|c[A-Z])|\[[^\]]*-\
 
 @functools.lru_cache(512)
 def expression(pattern: str, cased: bool = False) -> safe_patterns.Pattern:
-    """A regular expression of .NET. Raises Trouble for one that is none, and for what Python's cannot say."""
+    """Compile a .NET regular expression. Raises ScriptError if invalid, UnknownValueError if unsupported."""
     safe_patterns.check_length(pattern, _beyond_limit)
     if _ONLY_DOTNET.search(pattern):
         raise not_modelled(f"the regular expression {pattern}")

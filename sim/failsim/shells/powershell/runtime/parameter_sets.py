@@ -14,7 +14,6 @@ ALL_SETS = "__AllParameterSets"
 
 
 def belongs(parameter: Parameter, name: str) -> bool:
-    """Whether a parameter is part of a set."""
     return any(each.lower() in ("", name.lower()) for each, _ in parameter.sets)
 
 

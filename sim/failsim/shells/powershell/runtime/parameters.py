@@ -1,4 +1,4 @@
-"""The parameters of functions and blocks get their values.
+"""Parameter binding for functions and script blocks.
 
 Sources:  about_Functions_Advanced_Parameters, about_Functions.
 """
@@ -24,7 +24,7 @@ from failsim.shells.powershell.runtime.values import (
 
 
 class Typed(NamedTuple):
-    """A number among the arguments, as it is written: a `[string]` gets `1.10`, not 1.1."""
+    """A numeric argument with its source text: a `[string]` parameter gets `1.10`, not 1.1."""
 
     value: Any
     text: str
@@ -37,7 +37,7 @@ class Extra(NamedTuple):
 
 
 def converted(kind: str, value: Any) -> Any:
-    """The value in a type; an unknown value is assumed to fit. Raises Trouble."""
+    """Convert a value to a type. An unknown value is assumed to fit. Raises ScriptError."""
     try:
         return convert(kind, None if value is NOTHING else value)
     except Unclear as unclear:
@@ -45,12 +45,12 @@ def converted(kind: str, value: Any) -> Any:
 
 
 def refused(why: str) -> Trouble:
-    """PowerShell does not call a function so."""
+    """Return the error for a call that PowerShell rejects."""
     return Trouble("Refused", why, "System.Management.Automation.ParameterBindingException")
 
 
 def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str, Any]) -> list[Parameter]:
-    """Give a function's parameters their values; answers with those that were given one. Raises Trouble."""
+    """Bind arguments to a function's parameters, and return those that got a value. Raises ScriptError."""
     bound = []
     placed = any(each.position is not None for each in code.parameters) or "positionalbinding=$false" in code.attributes
     given = set(named)
@@ -93,7 +93,7 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str,
 
 
 def fitting(parameter: Parameter, value: Any) -> Any:
-    """The value in the type of a parameter. Raises Trouble."""
+    """Convert a value to a parameter's type. Raises ScriptError."""
     if not parameter.kind:
         return None if value is NOTHING else value
     if parameter.kind.lower() == "ref" and not isinstance(value, Reference | Unknown | None):

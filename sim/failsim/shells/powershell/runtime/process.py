@@ -1,7 +1,7 @@
-"""What a script asks .NET about the process and the machine in which it runs: `[Environment]`, `[Net.Dns]`, assemblies.
+""".NET members that describe the current process and machine, such as `[Environment]` and `[Net.Dns]`.
 
-Sources:  the pages of System.Environment, System.Net.Dns and System.Reflection.Assembly.
-Assumed:  a 64-bit process of an administrator, on a server that is set up in its usual place.
+Sources:  the API reference for System.Environment, System.Net.Dns and System.Reflection.Assembly.
+Assumed:  a 64-bit process run by an administrator, on a server installed in the default location.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import NOTHING, Kind, Thing, Unknown, text_of
 
 _ITS_OWN = frozenset(["environment", "console", "cultureinfo", "timezoneinfo", "thread", "process", "encoding"])
-"""Types whose properties are no constants."""
+"""Types whose static properties are not constants."""
 
 
 _RELEASES = (
     *("6.1.7601.65536", "6.2.9200.0", "6.3.9600.0"),
     *("10.0.14393.0", "10.0.17763.0", "10.0.20348.0", "10.0.26100.0"),
 )
-"""The versions of the releases of Windows Server that have the cluster's cmdlets."""
+"""The Windows Server versions that have the cluster cmdlets."""
 
 
 def _system(_: Shell) -> Thing:
@@ -54,12 +54,12 @@ def _name(of: Kind) -> str:
 
 
 def knows(of: Kind) -> bool:
-    """Whether what belongs to this type is a matter of the process."""
+    """Return whether the static members of this type depend on the process."""
     return _name(of) in _ITS_OWN
 
 
 def get(shell: Shell, of: Kind, name: str) -> Any:
-    """`[Environment]::MachineName`; an encoding is its name."""
+    """Evaluate a static property such as `[Environment]::MachineName`. An encoding evaluates to its name."""
     if _name(of) == "encoding":
         return name
     found = _PROPERTIES.get(name.lower()) if _name(of) == "environment" else None
@@ -102,7 +102,7 @@ CALLS: dict[tuple[str, str], Callable[..., Any]] = {
 
 
 def call(of: Kind, name: str, given: list[Any]) -> Callable[..., Any] | None:
-    """The method of that name; None: it has nothing to do with the process."""
+    """Return the implementation of a static method, or None if it does not concern the process."""
     for_the_machine = (
         name.lower() == "setenvironmentvariable" and len(given) > 2 and text_of(given[2]).lower() != "process"
     )

@@ -44,7 +44,7 @@ class Over(Exception):  # noqa: N818 - no error
     """The script has ended."""
 
 
-class Left(Exception):  # not an error: the script continues elsewhere
+class Left(Exception):  # noqa: N818 - not an error: the script continues elsewhere
     """Aborts a cmdlet after the script has unwound past it."""
 
 

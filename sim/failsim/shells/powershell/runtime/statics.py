@@ -1,6 +1,6 @@
-"""What belongs to a type: `[math]::Max(1, 2)`, `[int]::MaxValue`, and how an object of it is made.
+"""Static members and constructors of .NET types: `[math]::Max(1, 2)`, `[int]::MaxValue`, `::new()`.
 
-Sources:  the pages of the types of .NET that scripts use; recorded answers of the shell.
+Sources:  the .NET API reference; recorded PowerShell output.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ from failsim.shells.windows_defaults import TEMP, TEMP_FILE
 
 
 def administrator() -> Thing:
-    """Who runs a script: an administrator (assumed), as an identity and as what has its roles."""
+    """Return the user (assumed to be an administrator) as both a WindowsIdentity and a WindowsPrincipal."""
     name = Assumed("CONTOSO\\Administrator", "depends on the account that runs the script, which is unknown")
     return Thing("System.Security.Principal.WindowsPrincipal", (("Name", name), ("IsAuthenticated", True)), name)
 
@@ -50,7 +50,7 @@ WATCH = "System.Diagnostics.Stopwatch"
 
 
 def needs_time(of: Any, name: str) -> str:
-    """Which moment a property of the type DateTime, or of a stopwatch, is; empty: it is none."""
+    """Return which clock reading a DateTime or Stopwatch property needs, or an empty string for none."""
     if isinstance(of, Thing) and of.kind == WATCH and not of.has(OPAQUE):
         return name.lower() if name.lower() in ("elapsed", "elapsedmilliseconds") else ""
     if not isinstance(of, Kind):
@@ -59,7 +59,7 @@ def needs_time(of: Any, name: str) -> str:
 
 
 def static(of: Kind, name: str) -> Any:
-    """`[of]::name`."""
+    """Evaluate `[of]::name`."""
     full, low = text_of(of).lower(), name.lower()
     for kind, (least, most) in values.WHOLE.items():
         known = "System.Int32" if kind is int else f"System.{kind.__name__}"
@@ -87,7 +87,7 @@ def static(of: Kind, name: str) -> Any:
 
 
 def static_call(of: Kind, name: str, given: list[Any]) -> Any:
-    """`[of]::name(...)`, of a method that asks nobody. Raises Trouble."""
+    """Evaluate `[of]::name(...)` for a method that needs no simulator request. Raises ScriptError."""
     full, low = text_of(of).lower(), name.lower()
     found = _STATIC.get((full.removeprefix("system.").removeprefix("text.regularexpressions."), low))
     harmless = harmless_methods.is_static(full, low)
@@ -126,7 +126,7 @@ _TABLES = re.compile(
 
 
 def made(kind: str, given: list[Any]) -> Any:
-    """A new object of a type. Raises Trouble."""
+    """Create an instance of a type. Raises ScriptError."""
     low = kind.lower()
     if (found := opaque_types.made(kind, given)) is not None:
         return found
@@ -168,7 +168,7 @@ def _extreme(pick: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def match(found: re.Match[str] | None) -> Thing:
-    """What a regular expression has found, and its groups."""
+    """Convert a Python match to a .NET Match object with its groups."""
     of = "System.Text.RegularExpressions."
     names = {} if found is None else {place: name for name, place in found.re.groupindex.items()}
     places = [] if found is None else sorted(range(found.re.groups + 1), key=names.__contains__)  # named ones are last
