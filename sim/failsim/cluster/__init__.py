@@ -1,1 +1,1 @@
-"""MSCS without a clock: plans, state as frozen data, and operations as generators of effects."""
+"""Model of the Cluster service (MSCS), without a clock: plans, immutable state, and operations that yield effects."""

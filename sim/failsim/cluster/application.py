@@ -1,12 +1,10 @@
-"""The application behind a resource, as far as its registry decides: what its process needs of its keys to live.
+"""Model of the application behind a resource: the registry values that its process needs in order to run.
 
-A process reads its keys when it starts, and dies there of a value that does not fit: it fails while coming online.
-One that reads them always (`Reads.ALWAYS`) dies of a value that becomes wrong as soon as it does; one that reads them
-at its start alone goes on with what it has read, and dies the next time. Its Resource Monitor finds it dead at its
+A process reads its keys at startup, so an invalid value makes it fail while coming online. With `Reads.ALWAYS` it also
+dies as soon as a value becomes invalid; otherwise it dies at its next start. The Resource Monitor detects this at its
 next poll (fact 62: alive means that the process exists).
-
-Holds:    a value that fits is of the type that is asked for; text is no number.
-Assumed:  the whole model; no document says what an application makes of its registry.
+Holds:    a valid value has the required type; a string is not a number.
+Assumed:  the whole model; no document says how an application uses its registry.
 """
 
 from __future__ import annotations
@@ -42,7 +40,7 @@ class Between(msgspec.Struct, frozen=True, tag=True):
 
 
 class OneOf(msgspec.Struct, frozen=True, tag=True):
-    """One of these numbers and texts; None stands for a value that is not there."""
+    """A set of allowed numbers and strings; None allows a missing value."""
 
     plain: tuple[int | str | None, ...]
 
@@ -55,7 +53,7 @@ class OneOf(msgspec.Struct, frozen=True, tag=True):
 
 
 class Need(msgspec.Struct, frozen=True):
-    """What a process needs of one value (`name` empty: the default value) of a key."""
+    """A process's requirement on one registry value. An empty `name` means the default value."""
 
     key: KeyPath
     name: str
@@ -68,12 +66,12 @@ DISABLED = 4
 
 @lru_cache(maxsize=1024)
 def service_key(service: str) -> KeyPath:
-    """The physical key that the service manager has for the service."""
+    """Return the service's physical registry key."""
     return physical(KeyPath(("SYSTEM", "CurrentControlSet", "Services", service)))
 
 
 def disabled(service: str, root: KeyTree) -> Misfit | None:
-    """Why the service manager does not start the service, if its key says that it is disabled."""
+    """Return the offending Start value if the service is disabled, else None."""
     key = service_key(service)
     tree = root.at(key)
     found = None if tree is None else tree.value("Start")
@@ -83,7 +81,7 @@ def disabled(service: str, root: KeyTree) -> Misfit | None:
 
 
 def misfit(needs: tuple[Need, ...], root: KeyTree) -> Misfit | None:
-    """The first of the needs that the registry below HKEY_LOCAL_MACHINE does not fill."""
+    """Return the first need that `root` (HKEY_LOCAL_MACHINE) does not satisfy."""
     for need in needs:
         tree = root.at(need.key)
         found = None if tree is None else tree.values.get(need.name)

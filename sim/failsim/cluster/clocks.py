@@ -1,11 +1,10 @@
-"""The clocks of the nodes: none shows the true time, and none counts it truly.
+"""Node clocks with offset and drift.
 
-What stands in the logs of a node is its own time; a timer that it has set runs by its own oscillator. A clock that is
-off by a constant moves time stamps and hours of the day alone; one that drifts stretches or shortens timers too.
-
-Source:  general knowledge (Windows time service: machines of a domain are held within minutes, not milliseconds); that
-         only these timers are counted by the node's oscillator and work (booting, saving) is not: assumed.
-Units:   microseconds; drift in millionths, positive for a clock that runs fast.
+Log entries and timers use the node's own clock. An offset shifts only timestamps and the time of day; drift also
+lengthens or shortens timers.
+Source:   general knowledge (the Windows time service keeps domain members within minutes, not milliseconds).
+Assumed:  drift affects only these timers, not the duration of work such as booting or saving.
+Units:    microseconds; drift in parts per million, positive for a fast clock.
 """
 
 from __future__ import annotations
@@ -19,19 +18,18 @@ COUNTED = frozenset({"arbitration_wait", "checkpoint_retry", "registry_flush", "
 
 
 class NodeClock(msgspec.Struct, frozen=True):
-    """A clock that was `ahead` by so much when time started (behind: less than 0), and drifts."""
+    """A clock that is `ahead` at time zero (negative: behind) and drifts."""
 
     ahead: int = 0
     drift: int = 0
 
     def shows(self, now: int) -> int:
-        """What the clock shows at that true time."""
+        """Return the clock's reading at true time `now`."""
         return now + self.ahead + (now * self.drift // MILLION if self.drift else 0)
 
     def takes(self, length: int) -> int:
-        """How long it truly takes until the clock has counted `length`."""
+        """Return the true time that the clock needs to count `length`."""
         return -(-length * MILLION // (MILLION + self.drift)) if self.drift else length
 
 
 TRUE = NodeClock()
-"""A clock that is right."""

@@ -1,7 +1,6 @@
-"""What the cluster's operations wait for: conditions on its state.
+"""Predicates on the cluster state that operations wait for.
 
-A condition is data that holds or does not hold of a state, so that a driver can wait for it and a copy of the
-world waits for the same.
+Conditions are data, so a driver can wait for one and a copy of the world waits for the same one.
 """
 
 from __future__ import annotations
@@ -13,28 +12,28 @@ from failsim.cluster.reservation import Reservation
 from failsim.cluster.state import PENDING, Cluster, NodeState, Stage, State
 
 MEMBERSHIP = ""
-"""In `Condition.reads`, no resource's name: the nodes, their views, what connects them, and who holds the disk."""
+"""In `Condition.reads`, the pseudo-resource for nodes, views, connectivity and ownership of the quorum disk."""
 
 
 class Condition(msgspec.Struct, frozen=True):
-    """Something that one can wait for."""
+    """A predicate on the cluster state."""
 
     @property
     def reads(self) -> tuple[str, ...] | None:
-        """The resources whose state alone decides it, or `MEMBERSHIP`; None: it may be anything."""
+        """The only resources (or `MEMBERSHIP`) that the condition depends on; None if it may depend on anything."""
         return None
 
     def holds(self, cluster: Cluster) -> bool:
         raise NotImplementedError
 
     def counts(self, cluster: Cluster) -> object:
-        """What each beat counts that passes while the cluster stands like this."""
+        """Return the thing that each timer tick counts while the cluster stays in this state."""
         return None
 
     def only_count(self, cluster: Cluster) -> int:
-        """How many beats in a row, from the next one on, do nothing but count, and so does the one after them.
+        """Return how many upcoming ticks only update counters and are followed by another such tick.
 
-        If the cluster stays like this; one fewer is as right.
+        Assumes that the cluster does not change. A lower result is also correct.
         """
         return 0
 
@@ -66,7 +65,7 @@ class Stopped(Condition, frozen=True):
 
 
 class Hosted(Condition, frozen=True):
-    """The group is on no way to another node, and none of its resources is pending."""
+    """The group is not moving, and none of its resources is pending."""
 
     group: str
 
@@ -78,7 +77,7 @@ class Hosted(Condition, frozen=True):
 
 
 class AllHosted(Condition, frozen=True):
-    """Each of the groups is."""
+    """`Hosted` holds for every group."""
 
     groups: tuple[str, ...]
 
@@ -87,10 +86,10 @@ class AllHosted(Condition, frozen=True):
 
 
 class MayJoin(Condition, frozen=True):
-    """There is a sponsor, or the node hears no member and nobody whom it hears is forming a cluster (KB 217147).
+    """The node has a sponsor, or it can reach neither a member nor a node that is forming a cluster (KB 217147).
 
-    Assumed: it joins once the members have removed it, all that do not stand still hear it and are heard, and none of
-    them is in a regroup. One in quarantine does not join (fact 169).
+    Assumed: it joins once the members have removed it, it is connected to all that are not frozen, and none of them is
+    in a regroup. A quarantined node does not join (fact 169).
     """
 
     node: str
@@ -137,10 +136,7 @@ class NodeIs(Condition, frozen=True):
 
 
 class Started(Condition, frozen=True):
-    """The node's cluster service, which was started, is a member; or it waits for the end of its quarantine.
-
-    `or_down`: or it has given up.
-    """
+    """The node's service is a member or is waiting out its quarantine; with `or_down`, also if it has given up."""
 
     node: str
     or_down: bool = False
@@ -156,8 +152,9 @@ class Started(Condition, frozen=True):
 
 
 class Missing(Condition, frozen=True):
-    """A heartbeat of the node now would tell somebody something: one more is missed or one is heard again, a node that
-    has missed enough of them can start a regroup, or one that was put out hears of that. `most`: nobody counts further.
+    """The node's next heartbeat has an effect. Counts of missed heartbeats stop at `most`.
+
+    It has one if a count changes, a listener can start a regroup, or a removed node learns of its removal.
     """
 
     node: str
@@ -193,7 +190,7 @@ class Missing(Condition, frozen=True):
 
 
 def loses(cluster: Cluster, node: str) -> tuple[Link, ...]:
-    """The links over which a heartbeat of the node may be lost."""
+    """Return the links on which a heartbeat of the node may be lost."""
     if not cluster.losses or not cluster.is_active(node):
         return ()
     links = (Link(node, other, name) for other in cluster.listeners(node) for name in cluster.losses)
@@ -201,7 +198,7 @@ def loses(cluster: Cluster, node: str) -> tuple[Link, ...]:
 
 
 def may_regroup(cluster: Cluster, listener: str, node: str, missed: Missed) -> bool:
-    """Whether the listener misses the node: on every network between nodes, often enough, and it can start a regroup.
+    """Return whether `listener` can start a regroup, having missed enough heartbeats on every internal network.
 
     "Six consecutive heartbeats over all network interfaces that are enabled for internal cluster communications" (KB
     892422; fact 74).
@@ -214,10 +211,10 @@ def may_regroup(cluster: Cluster, listener: str, node: str, missed: Missed) -> b
 
 
 class Gone(Condition, frozen=True):
-    """A node whose groups others are to take: it runs none any more, or goes on as if there were no others.
+    """The node's groups can be taken over: it has stopped running them, or it continues in a split brain.
 
-    One that was cut off does neither until it has withdrawn; the owner of an NT 4.0 quorum does not wait for that
-    (KB 289863; fact 167).
+    A partitioned node does neither until it withdraws. An NT 4.0 quorum owner does not wait for that (KB 289863; fact
+    167).
     """
 
     node: str
@@ -233,9 +230,9 @@ class Gone(Condition, frozen=True):
 
 
 class HasHeir(Condition, frozen=True):
-    """Somebody can take the group of a node that is gone: that node again, or another one; or it is another's by now.
+    """Some node, possibly the lost one itself, can take the lost node's group, or the group already has a new owner.
 
-    At worst a paused one, which "MUST NOT bring those groups online" (CMRP 3.1.4.1.70).
+    The last resort is a paused node, which "MUST NOT bring those groups online" (CMRP 3.1.4.1.70).
     """
 
     group: str
@@ -260,7 +257,7 @@ class HasHost(Condition, frozen=True):
 
 
 class ProcessGone(Condition, frozen=True):
-    """The resource is online, and its process is no more."""
+    """The resource is online, but its process has exited."""
 
     resource: str
 
@@ -274,7 +271,7 @@ class ProcessGone(Condition, frozen=True):
 
 
 class Unwell(Condition, frozen=True):
-    """The resource is online, and its process is no more, or answers nothing."""
+    """The resource is online, but its process has exited or hangs."""
 
     resource: str
 
@@ -288,9 +285,9 @@ class Unwell(Condition, frozen=True):
 
 
 class Unrenewed(Condition, frozen=True):
-    """The node's next renewal of its reservation is no mere repetition: somebody has broken it, or the disk is gone.
+    """The node's next renewal is not routine: its reservation was broken, or the disk is gone.
 
-    Once the node is the owner no more there is none; who waits for it goes on when the node owns the disk again.
+    False while the node is not the owner; a waiter can resume once the node owns the disk again.
     """
 
     node: str
@@ -309,7 +306,7 @@ class Unrenewed(Condition, frozen=True):
 
 
 class WitnessLost(Condition, frozen=True):
-    """The owner of the core group takes the witness for online, and it does not answer."""
+    """The owner of the core group considers the witness online, but the witness does not respond."""
 
     node: str
 

@@ -1,12 +1,12 @@
-r"""The cluster database: what the tree of `HKLM\Cluster` says of a cluster, and what a tree makes a cluster of.
+r"""The cluster database: conversion between a cluster plan and the `HKLM\Cluster` tree.
 
-Layout:   `Resources\<GUID>` with Name, Type, `Parameters`, and `RegSync`, the list of checkpointed keys: REG_SZ
-          values `00000001` ... whose data is the HKLM-relative key (fact 28); `Groups\<GUID>` with Name and
-          Contains, the GUIDs of its resources (TechNet blog askcore, "Deleting a Cluster resource? Do it the
-          supported way"); `Nodes\N`, N the node's number, with its NodeWeight if it has no vote; what was set of the
-          quorum (`Quorum`, DynamicQuorum, LowerQuorumPriorityNodeID).
-Assumed:  the names PreferredOwners, PossibleOwners and DependsOn, that they are REG_MULTI_SZ, of node numbers or of
-          GUIDs, and that they are absent where nothing is listed: no document was found.
+Layout:   `Resources\<GUID>` with Name, Type, `Parameters`, and `RegSync`, the list of checkpointed keys: REG_SZ values
+          `00000001` ... whose data is the HKLM-relative key (fact 28); `Groups\<GUID>` with Name and Contains, the
+          GUIDs of its resources (TechNet blog askcore, "Deleting a Cluster resource? Do it the supported way");
+          `Nodes\N`, N the node's number, with its NodeWeight if it has no vote; explicit quorum settings (`Quorum`,
+          DynamicQuorum, LowerQuorumPriorityNodeID).
+Assumed:  the names PreferredOwners, PossibleOwners and DependsOn, that they are REG_MULTI_SZ of node numbers or GUIDs,
+          and that they are absent when empty. No document was found.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ LIMITS = {"RestartAction": 2, "FailoverPeriod": 1193, "AutoFailbackType": 1}
 
 
 def at_start(plan: ClusterPlan) -> KeyTree:
-    """The database of a cluster that has just been set up, the checkpoints that the plan states listed."""
+    """Return the database of a newly created cluster, including the plan's checkpoints."""
     tree = described(plan, plan.nodes)
     for name, resource in plan.resources.items():
         key = ("Resources", resource.guid, "RegSync")
@@ -74,7 +74,7 @@ def at_start(plan: ClusterPlan) -> KeyTree:
 
 
 def described(plan: ClusterPlan, nodes: tuple[str, ...]) -> KeyTree:
-    """What the database says of a plan whose nodes are these; the checkpoints are listed by whoever adds them."""
+    """Return the database for `plan` with only these nodes. The caller adds the checkpoint lists."""
     tree = EMPTY
     numbers = {node: str(number) for number, node in enumerate(plan.nodes, 1)}
     for node in nodes:
@@ -100,7 +100,7 @@ def described(plan: ClusterPlan, nodes: tuple[str, ...]) -> KeyTree:
 
 
 def _with_quorum(tree: KeyTree, stated: QuorumPlan, numbers: dict[str, str]) -> KeyTree:
-    """What was set of the quorum, by the names of the properties; nothing where nothing was (the form is assumed)."""
+    """Add the explicit quorum settings under their property names (the layout is assumed)."""
     for node in stated.without_vote:
         tree = tree.with_value(("Nodes", numbers[node]), "NodeWeight", Value.dword(0))
     if stated.model is not None:
@@ -116,10 +116,10 @@ def _with_quorum(tree: KeyTree, stated: QuorumPlan, numbers: dict[str, str]) -> 
 
 
 def plan_in(tree: KeyTree, plan: ClusterPlan, known: Mapping[str, ResourcePlan]) -> ClusterPlan:
-    """The plan that a database says, where `plan` was in force: what is not in a database stays.
+    """Return `plan` updated from the database. Settings that a database does not store are kept.
 
-    `known`: resources that the cluster ever had, for what the database does not say of them (how their processes
-    behave). What stays keeps its order, what comes back follows it.
+    `known` holds every resource the cluster ever had and supplies their process behavior. Existing items keep their
+    order; items that reappear follow them.
     """
     numbers = {str(number): node for number, node in enumerate(plan.nodes, 1)}
     named = {each.guid: name for name, each in (*known.items(), *plan.resources.items())}
@@ -144,12 +144,12 @@ def plan_in(tree: KeyTree, plan: ClusterPlan, known: Mapping[str, ResourcePlan])
 
 
 def nodes_in(tree: KeyTree, plan: ClusterPlan) -> tuple[str, ...]:
-    """The nodes that a database counts among the cluster's, in the plan's order."""
+    """Return the nodes that the database lists, in plan order."""
     return tuple(node for number, node in enumerate(plan.nodes, 1) if tree.at(("Nodes", str(number))) is not None)
 
 
 def _named(tree: KeyTree, kind: str, order: Mapping[str, object]) -> Iterator[tuple[str, KeyTree]]:
-    """The groups or resources of a database by their names: those of `order` in its order, then the others."""
+    """Yield (name, key) for each group or resource: those in `order` first, then the rest."""
     below = tree.at((kind,)) or EMPTY
     found: dict[str, KeyTree] = {}
     for _, key in below.keys:
@@ -200,7 +200,7 @@ def _with_list(tree: KeyTree, key: tuple[str, ...], name: str, texts: list[str])
 
 
 def stated_checkpoints(plan: ClusterPlan, resource: str) -> tuple[Checkpoint, ...]:
-    """The checkpoints that the plan states, numbered in its order."""
+    """Return the plan's checkpoints for the resource, numbered in order."""
     keys = plan.resources[resource].checkpoints
     return tuple(Checkpoint(resource, number, key) for number, key in enumerate(keys, 1))
 
@@ -231,14 +231,14 @@ def file_number(checkpoint: Checkpoint) -> str:
 
 
 def listed(plan: ClusterPlan, root: KeyTree, resource: str) -> tuple[Checkpoint, ...]:
-    """The resource's checkpoints by the database below `root` (HKEY_LOCAL_MACHINE), in order of file numbers."""
+    """Return the resource's checkpoints from the database in `root` (HKEY_LOCAL_MACHINE), by file number."""
     tree = root.at(list_key(plan, resource))
     return () if tree is None else _numbered(tree.values, resource)
 
 
 @lru_cache(maxsize=4096)
 def _numbered(values: NameMap[Value], resource: str) -> tuple[Checkpoint, ...]:
-    """What a list of checkpoints says; asked at every turn, and hardly ever changed."""
+    """Parse a checkpoint list. Cached, because it is read at every step and rarely changes."""
     found = []
     for name, value in values.items():
         key = value.plain()

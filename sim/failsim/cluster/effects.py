@@ -1,4 +1,4 @@
-"""What the cluster's operations ask of the world, beside the engine's own effects."""
+"""Effects that cluster operations yield to the driver, in addition to those of the checkpoint engine."""
 
 from __future__ import annotations
 
@@ -11,44 +11,44 @@ from failsim.cluster.state import Cluster, NodeState, Process, Stage, State
 
 
 class Operation(msgspec.Struct, frozen=True):
-    """An operation of the cluster: which one, and with what. `host` is the node it runs on and dies with.
+    """A cluster operation and its arguments. It runs on `host` and dies with it.
 
-    `host` None: it is carried by whatever members there are, or by none (a timer).
+    If `host` is None, it runs on any surviving members, or on none (a timer).
     """
 
     host: str | None
 
     def run(self) -> Op[None]:
-        """The operation's effects, in order."""
+        """Yield the operation's effects."""
         raise NotImplementedError
 
     @property
     def subject(self) -> str:
-        """What it is about, for the names of choices."""
+        """The name that identifies this operation in choice labels."""
         raise NotImplementedError
 
 
 class Look(msgspec.Struct, frozen=True):
-    """Answered with the cluster as it stands."""
+    """Read the current cluster state."""
 
 
 class Await(msgspec.Struct, frozen=True):
-    """Answered with the cluster as soon as the condition holds."""
+    """Wait until the condition holds. Result: the cluster."""
 
     condition: Condition
 
 
 class Sleep(msgspec.Struct, frozen=True):
-    """Answered after a documented time; `subject` names the choice where it is a window."""
+    """Wait for a named timer. `subject` labels the choice if the timer is a range."""
 
     timer: str
     subject: str
 
 
 class Passed(msgspec.Struct, frozen=True):
-    """So many beats have passed, the cluster standing like this at each.
+    """A number of timer ticks that elapsed while the cluster was in this state.
 
-    `due`: the last of them comes at this instant; else the cluster has changed after it.
+    `due`: the last tick is now; otherwise the cluster changed after it.
     """
 
     cluster: Cluster
@@ -57,10 +57,10 @@ class Passed(msgspec.Struct, frozen=True):
 
 
 class AwaitBeat(msgspec.Struct, frozen=True):
-    """Answered with what has `Passed` at the first beat of the timer that finds the condition to hold.
+    """Wait for the first tick of a periodic timer at which the condition holds. Result: `ElapsedBeats`.
 
-    Those that only count pass together, unless what they count changes in between. `subject` is whose beats they are: a
-    node's heartbeats, a resource's polls, the renewals of the quorum disk.
+    Ticks that only count are batched, unless what they count changes. `subject` owns the timer: a node (heartbeats,
+    quorum disk renewals) or a resource (polls).
     """
 
     timer: str
@@ -69,13 +69,13 @@ class AwaitBeat(msgspec.Struct, frozen=True):
 
 
 class Lapse(msgspec.Struct, frozen=True):
-    """Answered after so many microseconds of a property (RestartPeriod and its like)."""
+    """Wait for a duration that comes from a property, such as RestartPeriod."""
 
     micros: int
 
 
 class AwaitHour(msgspec.Struct, frozen=True):
-    """Answered as soon as the hour of the day by the node's clock is `start` or later, and before `end`."""
+    """Wait until the hour on the node's clock is `start` or later, and before `end`."""
 
     node: str
     start: int
@@ -90,7 +90,7 @@ class SetState(msgspec.Struct, frozen=True):
 
 
 class CountFailure(msgspec.Struct, frozen=True):
-    """One more failure of the resource; answered with the cluster."""
+    """Count a failure of the resource. Result: the cluster."""
 
     resource: str
 
@@ -103,7 +103,7 @@ class ForgetFailure(msgspec.Struct, frozen=True):
 
 
 class CountFailover(msgspec.Struct, frozen=True):
-    """One more failover of the group for failure; answered with the cluster."""
+    """Count a failover that a failure caused. Result: the cluster."""
 
     group: str
 
@@ -116,7 +116,7 @@ class ForgetFailover(msgspec.Struct, frozen=True):
 
 
 class CountDeparture(msgspec.Struct, frozen=True):
-    """The node was removed once more, having left without a word; answered with the cluster."""
+    """Count an unannounced departure of the node. Result: the cluster."""
 
     node: str
 
@@ -129,26 +129,26 @@ class ForgetDeparture(msgspec.Struct, frozen=True):
 
 
 class SetQuarantine(msgspec.Struct, frozen=True):
-    """The node may not join, because of this departure; 0: it may again."""
+    """Quarantine the node because of this departure; 0 ends the quarantine."""
 
     node: str
     departure: int
 
 
 class StartProcess(msgspec.Struct, frozen=True):
-    """The resource's process starts on this node; answered when it is ready, or why it is not."""
+    """Start the resource's process on this node and wait. Result: a `Process` status."""
 
     resource: str
 
 
 class StopProcess(msgspec.Struct, frozen=True):
-    """The resource's process is asked to end; answered when it has, or when it was silent for too long."""
+    """Ask the resource's process to stop, and wait until it exits or times out."""
 
     resource: str
 
 
 class TerminateProcess(msgspec.Struct, frozen=True):
-    """The resource's process is ended without being asked, if it is still there."""
+    """Kill the resource's process if it still exists."""
 
     resource: str
 
@@ -175,7 +175,7 @@ class SetNode(msgspec.Struct, frozen=True):
 
 
 class Listen(msgspec.Struct, frozen=True):
-    """The node's heartbeat is due; answered with the links over which nobody heard it."""
+    """Send the node's heartbeat. Result: the links on which it was missed."""
 
     node: str
 
@@ -188,13 +188,13 @@ class SetStage(msgspec.Struct, frozen=True):
 
 
 class SetView(msgspec.Struct, frozen=True):
-    """These nodes are the cluster now, by a view with an epoch of its own."""
+    """Install a view with these members and a new epoch."""
 
     members: tuple[str, ...]
 
 
 class Apart(msgspec.Struct, frozen=True):
-    """Others take the groups of a node that goes on without knowing of them: it clings to what runs there."""
+    """Start a split brain: the node keeps running its resources, unaware that others take its groups."""
 
     node: str
 
@@ -208,7 +208,7 @@ class LogOn(msgspec.Struct, frozen=True):
 
 
 class SetForming(msgspec.Struct, frozen=True):
-    """The node arbitrates in order to form a cluster, or no longer."""
+    """Set whether the node is arbitrating to form a cluster."""
 
     node: str
     forming: bool
@@ -221,9 +221,9 @@ class JoinDatabase(msgspec.Struct, frozen=True):
 
 
 class FormDatabase(msgspec.Struct, frozen=True):
-    """The nodes, of which the first forms the cluster, take what the quorum disk has of the database, or else its own.
+    """Load the database from the quorum disk, or else from the first node, which forms the cluster.
 
-    Then that is checkpointed (facts 84, 85). Where votes are counted they take the newest copy of theirs.
+    The result is then checkpointed (facts 84, 85). With vote-based quorum, the nodes take their newest copy.
     """
 
     nodes: tuple[str, ...]
@@ -242,7 +242,7 @@ class ResetBus(msgspec.Struct, frozen=True):
 
 
 class Reserve(msgspec.Struct, frozen=True):
-    """The node reserves the quorum disk, or renews its reservation; answered whether the disk granted it.
+    """Reserve the quorum disk or renew the reservation. Result: whether it was granted.
 
     "Held by one initiator, others refused" (KB 309186; fact 77).
     """
@@ -251,19 +251,19 @@ class Reserve(msgspec.Struct, frozen=True):
 
 
 class Register(msgspec.Struct, frozen=True):
-    """The node registers with the witness: it challenges whoever holds that."""
+    """Register the node with the witness, which challenges the current holder."""
 
     node: str
 
 
 class Preempt(msgspec.Struct, frozen=True):
-    """The node takes the witness from whoever holds it; answered whether it is still registered, and so has it now."""
+    """Take the witness from its holder. Result: whether the node was still registered and so succeeded."""
 
     node: str
 
 
 class Defend(msgspec.Struct, frozen=True):
-    """The node, which holds the witness, throws out whoever has registered with it; answered whether it holds it."""
+    """Remove all challengers' registrations from the witness. Result: whether the node still holds it."""
 
     node: str
 
@@ -275,7 +275,7 @@ class SetWaiting(msgspec.Struct, frozen=True):
 
 
 class AgreeOnVotes(msgspec.Struct, frozen=True):
-    """The members agree anew on who has a vote, for when this one has left."""
+    """Recompute the votes, as they will be once `leaving` has left."""
 
     leaving: str | None
 
@@ -287,15 +287,15 @@ class SetWitness(msgspec.Struct, frozen=True):
 
 
 class TakeQuorum(msgspec.Struct, frozen=True):
-    """The node, which holds the reservation, owns the quorum disk from now on; answered whether it does."""
+    """Make the node, which holds the reservation, the quorum owner. Result: whether it succeeded."""
 
     node: str
 
 
 class StopService(msgspec.Struct, frozen=True):
-    """The cluster service of the node ends: what it still hosts ends with it, nothing is saved.
+    """Stop the node's Cluster service and everything it hosts, without saving.
 
-    `known`: the members know at once (it left by itself), so that nobody has to detect it.
+    `known`: the node announced its departure, so the members need not detect it.
     """
 
     node: str
@@ -317,20 +317,20 @@ class FailOver(msgspec.Struct, frozen=True):
 
 
 class PickOwner(msgspec.Struct, frozen=True):
-    """Chance decides which of these nodes takes the group."""
+    """Choose the group's new owner nondeterministically."""
 
     group: str
     nodes: tuple[str, ...]
 
 
 class MayBring(msgspec.Struct, frozen=True):
-    """Whether a resource that comes online brings along what it needs, which somebody took offline."""
+    """Decide whether bringing the resource online also starts dependencies that were taken offline by command."""
 
     resource: str
 
 
 class HandOver(msgspec.Struct, frozen=True):
-    """This operation ends here, and another one goes on: it may start an equal one to this again."""
+    """End this operation and start another, which may equal this one."""
 
     operation: Operation
 
@@ -348,7 +348,7 @@ def wait_for(condition: Condition) -> Op[Cluster]:
     while True:
         cluster = yield Await(condition)
         assert isinstance(cluster, Cluster), f"{condition} answered with {cluster!r}"
-        # Whoever was woken by the same change and went on first may have undone what we waited for.
+        # Another operation, woken by the same change, may have run first and made the condition false again.
         if condition.holds(cluster):
             return cluster
 

@@ -1,10 +1,9 @@
-"""What makes a generation of the product, as data: its numbers with their sources, and what it does otherwise.
+"""Data model of a Windows clustering generation (`nt4`, `wsfc`): its defaults, their sources, and its behavior.
 
-A generation has releases; most numbers are the same in all of them, and where one is not, `since` says from which
-release on. The data themselves are in `failsim.cluster.profiles`, a file for each generation.
-
-Units:    a timer is in microseconds of simulated time; properties are in the units of `failsim.cluster.properties`.
-Assumed:  what is marked so: no document gives the number, or none gives it for this generation.
+A generation has several releases; `since` records the release in which a number changed. The data is in
+`failsim.cluster.profiles`, one file per generation.
+Units:    timers are in microseconds of simulated time; properties are in the units of `failsim.cluster.properties`.
+Assumed:  numbers marked `assumed` are undocumented, at least for this generation.
 """
 
 from __future__ import annotations
@@ -29,14 +28,14 @@ UNTIMED = "the duration of regroup stages is not documented (fact 76); only arbi
 
 
 class Profile(StrEnum):
-    """A generation of the product; decides behaviour, never vocabulary."""
+    """A generation of Windows clustering. It affects behavior, never terminology."""
 
     NT4 = "nt4"
     WSFC = "wsfc"
 
 
 class Since(msgspec.Struct, frozen=True):
-    """From this release on, the number is another."""
+    """A new value that applies from `release` on."""
 
     release: str
     value: int
@@ -45,7 +44,7 @@ class Since(msgspec.Struct, frozen=True):
 
 
 class Number(msgspec.Struct, frozen=True):
-    """One documented number of the generation's first release, its source, and what it became."""
+    """A default in the generation's first release, with its source and later changes."""
 
     value: int
     source: str
@@ -61,13 +60,13 @@ class Images(StrEnum):
 
 
 class Generation(msgspec.Struct, frozen=True, kw_only=True):
-    """One generation of the product.
+    """A generation of Windows clustering.
 
-    `releases`: each release, the oldest first, with the version that `cluster /version` shows; `release` is the one
-    that is meant where nobody names one. `log_source`: who its entries in the system event log are from.
-    `timers`, `counts`: what `timing:` of a scenario sets. `resource`, `group`: common properties nobody has set.
-    `quorum`: 1 where the release has the feature switched on (`failsim.cluster.votes`).
-    `obligations`: when its engine saves. `images`: where to, with the source of that.
+    `releases`: oldest first, each with the version that `cluster /version` shows. `release`: the default release.
+    `log_source`: the source name in the System event log.
+    `timers`, `counts`: defaults for a scenario's `timing:`. `resource`, `group`: defaults for common properties.
+    `quorum`: 1 for each feature that the release enables (`failsim.cluster.votes`).
+    `obligations`: when checkpoints are saved. `images`, `images_source`: where, and the source for that.
     """
 
     name: Profile
@@ -84,7 +83,7 @@ class Generation(msgspec.Struct, frozen=True, kw_only=True):
     images_source: str
 
     def at(self, number: Number, release: str) -> Number:
-        """The number as the release has it, with the source of that."""
+        """Return the number's value and source in `release`."""
         order = list(self.releases)
         found = number
         for each in number.since:

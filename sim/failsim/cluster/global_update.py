@@ -1,17 +1,15 @@
-"""Global update: a change of the cluster database reaches the copy of every member, or of none.
+r"""Global update protocol: atomic broadcast of a cluster database change to all members.
 
-A node's copy is the hive below `HKLM\\Cluster` (CLUSDB: fact 117) and the number of the last update in it. The
-sender asks the locker node for the lock; the locker applies the update first, then every other member in order; a
-member that does not apply it after the locker has loses its membership; where the locker fails the sender gets the
-error, and the next node becomes the locker (fact 87).
-
-Holds:    an update that was acknowledged is in the copy of every member; one that was refused is in none. Where the
-          sender dies after somebody has applied the update, the locker, or the next one who has it, completes it.
-Log:      while the quorum log is on, the owner of the quorum disk writes the update down before anybody applies it, so
-          that one that cannot be logged is refused (fact 42: "cluster registry changes may be prevented").
-Assumed:  the length of a message (`global_update`, none); that writing ahead; that a node which dies in an update has
-          in its CLUSDB what it had before; the next locker is the first member in the plan's order.
-Codes:    ERROR_CLUSTER_DATABASE_SEQMISMATCH (5083) where an update is not the next one of a copy.
+A node's copy is the `HKLM\Cluster` hive (CLUSDB: fact 117) plus its last sequence number. The sender asks the locker
+node for the lock. The locker applies the update first, then every other member in order; a member that fails to apply
+it is removed. If the locker fails, the sender gets the error and the next node becomes the locker (fact 87).
+Holds:    an acknowledged update is in every member's copy; a refused one is in none. If the sender dies after a node
+          has applied the update, the locker, or the next node that has it, completes it.
+Log:      while the quorum log is on, the quorum owner logs the update before any node applies it. An update that cannot
+          be logged is refused (fact 42: "cluster registry changes may be prevented").
+Assumed:  the message delay (`global_update`, zero); write-ahead logging; a node that dies during an update keeps its
+          old CLUSDB; the next locker is the first member in plan order.
+Codes:    ERROR_CLUSTER_DATABASE_SEQMISMATCH (5083) for an update that is out of sequence.
 """
 
 from __future__ import annotations
@@ -25,21 +23,21 @@ from failsim.registry import KeyTree, RegEntry, RegFile, Win32, apply_reg
 
 
 class Copy(msgspec.Struct, frozen=True):
-    """One node's copy: HKEY_LOCAL_MACHINE with nothing but the database below it, and its last update's number."""
+    """A node's copy: an HKEY_LOCAL_MACHINE tree that contains only the database, and its last sequence number."""
 
     sequence: int
     root: KeyTree
 
 
 def applied(copy: Copy, update: LogRecord) -> Copy | Win32:
-    """The copy with the update in it, which must be the next one."""
+    """Return the copy with the update applied, or an error if the update is out of sequence."""
     if update.sequence != copy.sequence + 1:
         return Win32.CLUSTER_DATABASE_SEQMISMATCH
     return Copy(update.sequence, apply_reg(copy.root, RegFile(5, update.entries)))
 
 
 class Ask(msgspec.Struct, frozen=True):
-    """Ask the locker for the lock; answered, once it is free, with the members, locker first, or why there is none."""
+    """Wait for the locker's lock. Result: the members, locker first, or an error."""
 
     sender: str
     ticket: int
@@ -47,13 +45,13 @@ class Ask(msgspec.Struct, frozen=True):
 
 
 class WriteAhead(msgspec.Struct, frozen=True):
-    """Let the owner of the quorum disk log the update, if the log is on; answered None or why it cannot."""
+    """Have the quorum owner log the update, if the log is on. Result: None or an error."""
 
     ticket: int
 
 
 class Apply(msgspec.Struct, frozen=True):
-    """Let the node apply the update; answered None, or why it does not answer or does not take it."""
+    """Have the node apply the update. Result: None, or an error if it is unreachable or refuses."""
 
     node: str
     ticket: int
@@ -67,7 +65,7 @@ class Conclude(msgspec.Struct, frozen=True):
 
 
 class GlobalUpdate(Operation, frozen=True):
-    """One update, sent by its host. `ticket` is what whoever waits for its end knows it by."""
+    """One update, sent by its host. `ticket` identifies it to waiters."""
 
     ticket: int
     entries: tuple[RegEntry, ...]
@@ -78,7 +76,7 @@ class GlobalUpdate(Operation, frozen=True):
 
     @property
     def command(self) -> int:
-        """Whoever waits is answered under this number, also where the sender dies."""
+        """The number under which waiters get the result, even if the sender dies."""
         return self.ticket
 
     def run(self) -> Op[None]:
@@ -88,7 +86,7 @@ class GlobalUpdate(Operation, frozen=True):
         yield Conclude(self.ticket, error)
 
     def spread(self, members: tuple[str, ...]) -> Op[Win32 | None]:
-        """Log it, let the locker apply it, then all others in order; None, or why it came to nothing."""
+        """Log the update and apply it on the locker, then on the others in order. Return None or the error."""
         locker, *others = members
         error = yield WriteAhead(self.ticket)
         if error is not None:
@@ -102,7 +100,7 @@ class GlobalUpdate(Operation, frozen=True):
 
 
 class CompleteUpdate(Operation, frozen=True):
-    """The sender of an update has died: its host, which has applied it, sees to it that every member does."""
+    """Recovery after the sender died: the host, which has applied the update, sends it to every member."""
 
     ticket: int
     members: tuple[str, ...]
@@ -117,7 +115,7 @@ class CompleteUpdate(Operation, frozen=True):
 
 
 def reach(members: list[str] | tuple[str, ...], ticket: int) -> Op[None]:
-    """Let members apply what somebody has applied: who does not loses its membership."""
+    """Apply a partly applied update on `members`, and stop the service of any that fails."""
     for node in members:
         yield from sleep("global_update", node)
         if (yield Apply(node, ticket)) is not None:

@@ -1,4 +1,4 @@
-"""A group: the unit that moves. Offline on the one node, with saves; then online on the other, with restores."""
+"""Group operations. A move saves checkpoints and goes offline on one node, then restores them on the other."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ class FailBack(Operation, frozen=True):
             cluster = yield from wait_for(Hosted(self.group))
 
     def is_due(self, cluster: Cluster) -> bool:
-        """Whether the group is allowed to fail back, and its owner is none that it prefers to the node."""
+        """Return whether failback is enabled and possible, and the group prefers the node to its current owner."""
         if self.group not in cluster.groups or of_group(cluster.plan, self.group, "AutoFailbackType") != 1:
             return False
         owner, preferred = cluster.groups[self.group].owner, cluster.plan.groups[self.group].preferred_owners

@@ -1,14 +1,14 @@
-"""Membership: heartbeats are missed, those who are left regroup, and whoever may go on takes what the lost ones had.
+"""Membership protocol: heartbeat failure detection, regroup, and takeover of the lost nodes' groups.
 
-Nobody knows more than it hears: each node has its own view of the members (`failsim.cluster.state.View`), and two
-sides of a network that is cut regroup each on its own. Which of them goes on is asked of `failsim.cluster.quorum`.
+Each node has its own view of the members (`failsim.cluster.state.View`), and each side of a network partition regroups
+independently. `failsim.cluster.quorum` decides which side survives.
 
-Stages:   see `failsim.cluster.regroup`. How long each takes is a timer (`regroup_activate` and so on), 0 by default
-          (assumed: no document says, and in the product the arbitration takes far longer).
-Holds:    at most one view is active as long as the quorum disk is as documented; an epoch is never used twice.
-Events:   1123 and 1122 (KB 892422), 1135 (node removed), where the networks are stated; 1038 (reservation lost);
-          fact 44.
-Assumed:  a node that hears a member of a cluster that it was put out of stops; a pruned node hears of it at once.
+Stages:   see `failsim.cluster.regroup`. Each has a timer (`regroup_activate` and so on), 0 by default (assumed: the
+          durations are undocumented, and in Windows arbitration takes far longer).
+Holds:    at most one view is active as long as the quorum disk behaves as documented; an epoch is never reused.
+Events:   1123 and 1122 (KB 892422), 1135 (node removed), if the scenario lists networks; 1038 (reservation lost); fact
+          44.
+Assumed:  a removed node stops when it hears a member of the cluster; a pruned node learns of it at once.
 """
 
 from __future__ import annotations
@@ -58,15 +58,15 @@ QUORUM_LOST_TEXT = (
 )
 
 REPORTED = 2
-"""Heartbeats missed in a row on one network that are event 1123 (KB 892422)."""
+"""Consecutive heartbeats missed on one network that cause event 1123 (KB 892422)."""
 
 
 class HearNode(Operation, frozen=True):
-    """Whoever takes the node for a member waits for its heartbeats, on every network; `missed` of them so far.
+    """Failure detector for one node, on every network. `missed` counts its missed heartbeats so far.
 
     "Node A did not receive a heartbeat from node B for two heartbeat intervals over a specified network interface" is
-    event 1123; six "over all network interfaces that are enabled for internal cluster communications" are a node that
-    is presumed dead, and a regroup (KB 892422).
+    event 1123. After six "over all network interfaces that are enabled for internal cluster communications", the node
+    is presumed dead and a regroup starts (KB 892422).
     """
 
     node: str
@@ -96,7 +96,7 @@ class HearNode(Operation, frozen=True):
         yield from hand_over(HearNode(None, self.node, missed))
 
     def touches(self, world: Any) -> frozenset[str]:
-        """One that only counts has no order among others of its instant; one that may start a regroup has."""
+        """Return the footprint: a heartbeat that only counts is independent of simultaneous ones, unlike a regroup."""
         most = max(REPORTED, world.plan.timing.counts["heartbeats_missed"])
         if any(count >= most - 1 for _, count in self.missed) or world.cluster.outcasts(self.node):
             found: frozenset[str] = world.everything_at(None)
@@ -104,7 +104,7 @@ class HearNode(Operation, frozen=True):
         return frozenset({f"heartbeats of {self.node}"})
 
     def report(self, missed: Missed) -> Op[None]:
-        """Log what this heartbeat, or its absence, says of each link."""
+        """Log each link that was lost or restored."""
         before, now = dict(self.missed), dict(missed)
         cluster = yield from look()
         if not cluster.plan.reports_networks:
@@ -124,7 +124,7 @@ def _far(link: Link) -> str:
 
 
 class Regroup(Operation, frozen=True):
-    """A node misses a member and says so; all who hear of it find out who is left, each side for itself (76)."""
+    """A regroup that `starter` begins after losing a member. Each side determines its survivors (fact 76)."""
 
     starter: str
 
@@ -152,11 +152,11 @@ class Regroup(Operation, frozen=True):
 
 
 class GoOn(Operation, frozen=True):
-    """One side of a regroup, from pruning on: it goes on as the cluster, or withdraws (KB 176320; fact 80).
+    """One side of a regroup, from pruning on: it continues as the cluster or withdraws (KB 176320; fact 80).
 
-    A side that was granted the quorum disk takes all groups at once (fact 78), and so does the owner's on NT 4.0
-    (fact 167). Later it takes those of a node that was cut off once that has withdrawn (assumed: so that nothing is
-    online twice; in the product the reservations of the groups' own disks see to that).
+    A side that wins the quorum disk takes all groups at once (fact 78), as does the owner's side on NT 4.0 (fact 167).
+    Later releases take a partitioned node's groups only after it has withdrawn (assumed, so that nothing is online
+    twice; Windows ensures this through reservations on the groups' own disks).
     """
 
     nodes: tuple[str, ...]
@@ -204,30 +204,30 @@ class GoOn(Operation, frozen=True):
     def withdraw(self) -> Op[None]:
         cluster = yield from look()
         for node in self.still_at(cluster, Stage.PRUNING):
-            # Those of another side miss it by themselves: only a majority may agree on what its votes are worth.
+            # The other side must detect this itself: only a majority may reassign votes.
             if cluster.counts_votes:
                 yield from log_on(node, QUORUM_LOST, QUORUM_LOST_TEXT)
             yield from stop_service(node, known=not cluster.counts_votes)
 
     def still_at(self, cluster: Cluster, stage: Stage) -> tuple[str, ...]:
-        """Those who are in this very regroup: none that has been restarted meanwhile."""
+        """Return the nodes at `stage` of this regroup, excluding any that restarted meanwhile."""
         return tuple(node for node in at_stage(cluster, self.nodes, stage) if cluster.nodes[node].view == self.view)
 
 
 def leave_behind(nodes: tuple[str, ...]) -> Op[None]:
-    """Those of the nodes that stand still take no part any more: they find out how things are when they go on."""
+    """Remove frozen nodes from the regroup. They learn the outcome when they resume."""
     cluster = yield from look()
     still = tuple(node for node in nodes if cluster.nodes[node].frozen and cluster.is_up(node))
     yield from set_stage(still, Stage.STABILIZED)
 
 
 def at_stage(cluster: Cluster, nodes: tuple[str, ...], stage: Stage) -> tuple[str, ...]:
-    """Those of the nodes that run, and have come as far as that."""
+    """Return the active nodes that are at `stage`."""
     return tuple(node for node in nodes if cluster.is_active(node) and cluster.nodes[node].stage is stage)
 
 
 def go_on(nodes: tuple[str, ...]) -> Op[None]:
-    """These nodes are the cluster from now on, and log whom it has lost."""
+    """Make these nodes the cluster, and log the members that it lost."""
     cluster = yield from look()
     lost = [node for node in cluster.view.members if node not in nodes]
     if cluster.counts_votes and cluster.quorum_owner not in nodes:
@@ -241,7 +241,7 @@ def go_on(nodes: tuple[str, ...]) -> Op[None]:
 
 
 class TakeGroup(Operation, frozen=True):
-    """The members take a group of a node that is none any more."""
+    """Takeover of a group whose owner is no longer a member."""
 
     group: str
     node: str
@@ -256,14 +256,14 @@ class TakeGroup(Operation, frozen=True):
             yield from self.bring_online()
             return
         if cluster.nodes[self.node].frozen and cluster.is_up(self.node):
-            # It has missed its own renewals and knows nothing of that; the others go on without it (fact 79).
+            # The frozen node has missed its renewals without noticing; the others continue without it (fact 79).
             yield from stop_service(self.node, known=True)
         elif cluster.is_active(self.node):
             yield from set_apart(self.node)
         yield from self.bring_online()
 
     def bring_online(self) -> Op[None]:
-        """Once there is somebody to host it; where nobody has taken it, its owner brings it online when it is back."""
+        """Wait for a host and bring the group online there. That may be its old owner, if it returns first."""
         cluster = yield from wait_for(HasHeir(self.group, self.node))
         if self.group not in cluster.groups or cluster.groups[self.group].owner != self.node:
             return
@@ -278,11 +278,11 @@ class TakeGroup(Operation, frozen=True):
 
 
 class RenewReservation(Operation, frozen=True):
-    """The owner of the quorum disk renews its reservation, every 3 s, whatever a challenger has done (fact 78).
+    """The quorum owner renews its reservation every 3 s, regardless of challengers (fact 78).
 
-    Where somebody else has reserved the disk it was too slow, and its cluster service stops (fact 79); where the
-    disk is gone, so do all of them: "a survivor that cannot reach the quorum disk also removes itself" (80; KB 169414).
-    Where votes are counted the disk is a witness, and its holder's defence against whoever has registered with it.
+    If another node has reserved the disk, the owner's service stops (fact 79). If the disk is gone, all services stop:
+    "a survivor that cannot reach the quorum disk also removes itself" (fact 80; KB 169414). With vote-based quorum the
+    disk is a witness, and renewal defends it against registered challengers.
     """
 
     node: str
@@ -300,7 +300,7 @@ class RenewReservation(Operation, frozen=True):
 
 
 class RenewLate(Operation, frozen=True):
-    """An owner that stood still goes on, and renews its reservation at once: that was due long since."""
+    """An overdue renewal, made as soon as a frozen owner resumes."""
 
     node: str
 
@@ -313,7 +313,7 @@ class RenewLate(Operation, frozen=True):
 
 
 def renew(node: str) -> Op[None]:
-    """Renew the reservation of an owner, if that is no mere repetition."""
+    """Renew the owner's reservation, unless the renewal would change nothing."""
     cluster = yield from look()
     if not cluster.owns_quorum(node) or not Unrenewed(node).holds(cluster):
         return
@@ -368,7 +368,7 @@ RESOURCE_FAILED = 1069
 
 
 def still_quorate() -> Op[bool]:
-    """Whether the members still have a majority of the votes; if not, all of them stop."""
+    """Return whether the members still have a majority of the votes; if not, stop them all."""
     cluster = yield from look()
     members = cluster.in_touch(cluster.active())
     if decides(cluster, members) is Quorum.HELD:

@@ -1,12 +1,10 @@
-"""Networks: over which nodes hear each other's heartbeats, and which of them count.
+"""Cluster networks, their roles, and counts of missed heartbeats.
 
 A heartbeat goes "from each network interface for each node to each network interface for every other node" (KB 892422;
-fact 74): a `Link` is one way from one node to another over one network.
-
-Roles, by the documented words (KB 892422): `internal` (internal cluster communications only, a private network),
-`mixed` (all communications), `client` (client access only: monitored, and never used between nodes).
-
-Units: none; how long a link has been silent is counted in heartbeats.
+fact 74). A `Link` is one direction between two nodes on one network.
+Roles (KB 892422): `internal` (internal cluster communications only, a private network), `mixed` (all communications),
+`client` (client access only: monitored, but never used between nodes).
+Units: outages of a link are counted in heartbeats.
 """
 
 from __future__ import annotations
@@ -17,7 +15,7 @@ import msgspec
 
 
 class Role(StrEnum):
-    """What a network is used for."""
+    """The purpose of a network."""
 
     INTERNAL = "internal"
     MIXED = "mixed"
@@ -36,7 +34,7 @@ DEFAULT: dict[str, Role] = {UNNAMED: Role.MIXED}
 
 
 class Link(msgspec.Struct, frozen=True, order=True):
-    """One way: what `speaker` sends over `network`, as `listener` hears it or does not."""
+    """A directed link from `speaker` to `listener` on `network`."""
 
     speaker: str
     listener: str
@@ -44,17 +42,17 @@ class Link(msgspec.Struct, frozen=True, order=True):
 
 
 class Loss(msgspec.Struct, frozen=True):
-    """So many of so many heartbeats are lost on a network."""
+    """A network's loss rate: `lost` out of `of` heartbeats."""
 
     lost: int
     of: int
 
 
 Missed = tuple[tuple[Link, int], ...]
-"""Links, in order, and how many heartbeats in a row were not heard over each; no link at which none was missed."""
+"""Consecutive missed heartbeats per link, in link order. Links with none are omitted."""
 
 
 def counted(missed: Missed, silent: tuple[Link, ...], most: int, beats: int = 1) -> Missed:
-    """The count after so many more heartbeats, not heard on these links: nobody counts further than `most`."""
+    """Return the counts after `beats` more heartbeats were missed on the `silent` links, capped at `most`."""
     before = dict(missed)
     return tuple((link, min(before.get(link, 0) + beats, most)) for link in silent)

@@ -1,6 +1,6 @@
-"""A node's cluster service: it boots, joins or forms a cluster, and leaves it in order.
+"""Lifecycle of a node's Cluster service: boot, join or form, and graceful shutdown.
 
-How the others miss one that goes without a word is `failsim.cluster.membership`.
+`failsim.cluster.membership` detects nodes that leave unannounced.
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ class StartService(Operation, frozen=True):
     def run(self) -> Op[None]:
         cluster = yield from look()
         if cluster.nodes[self.node].evicted:
-            return  # it has to be installed anew (MSDN clusnode-evict)
+            return  # it must be reinstalled (MSDN clusnode-evict)
         yield from set_node(self.node, NodeState.JOINING)
         yield from sleep("service_start", self.node)
         yield from set_waiting(self.node)
@@ -83,7 +83,7 @@ class StartService(Operation, frozen=True):
             yield from set_node(self.node, cluster.nodes[self.node].as_member)
             members = cluster.members()
             yield from set_view((*members, self.node))
-            # One that went a moment ago, and was not missed yet, is none of them either.
+            # A node that just went down, and has not been detected yet, is removed too.
             yield from count_removed([node for node in cluster.view.members if node not in members])
         cluster = yield from look()
         for group, seen in cluster.groups.items():
@@ -92,7 +92,7 @@ class StartService(Operation, frozen=True):
             yield from spawn(FailBack(None, group, self.node))
 
     def form(self) -> Op[None]:
-        """Where votes are counted, together with all that wait and hear each other."""
+        """Form a cluster; with vote-based quorum, together with all connected nodes that are waiting."""
         yield from set_forming(self.node, forming=True)
         cluster = yield from look()
         nodes = cluster.gathered(self.node)

@@ -1,7 +1,7 @@
-"""The plan of a cluster: what its administrator set up.
+"""The cluster plan: the configuration that an administrator set up, as immutable data.
 
-Plain frozen data. A scenario fills it, the cluster runs it, and the cluster's state holds the one that is in force;
-an administrator's command replaces it (`failsim.cluster.reconfiguration`).
+A scenario supplies it, the cluster state holds the current one, and commands replace it
+(`failsim.cluster.reconfiguration`).
 """
 
 from __future__ import annotations
@@ -29,13 +29,12 @@ NAMES_OF: dict[str, str] = {ResourceType.NETWORK_NAME: "Name", ResourceType.SQL_
 
 
 class ResourcePlan(msgspec.Struct, frozen=True, kw_only=True):
-    """A resource: its type, what it depends on (resources of the same group), its checkpointed keys.
+    """A resource: its type, its dependencies (in the same group) and its checkpointed keys.
 
-    `properties` holds common and private properties by their documented names, as registry values.
-    `possible_owners`: the nodes that may host it (fact 70); None: every node.
-    `needs`: what its process needs of its registry, and `reads` when it reads it (`failsim.cluster.application`).
-    `online`: whether it is when time starts; one that is not stays offline until somebody brings it online.
-    `failed`: it is not online because it is Failed.
+    `properties`: common and private properties by their documented names, as registry values.
+    `possible_owners`: the nodes that may host it (fact 70); None means all.
+    `needs`, `reads`: the registry values its process requires, and when it reads them (`failsim.cluster.application`).
+    `online`: it is online at the start; otherwise it stays offline until brought online. `failed`: it starts as Failed.
     """
 
     name: str
@@ -75,7 +74,7 @@ class GroupPlan(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class QuorumPlan(msgspec.Struct, frozen=True, kw_only=True):
-    """What was set of how a cluster counts its votes; None: as its generation does it (`failsim.cluster.votes`)."""
+    """Explicit quorum settings; None means the generation's default (`failsim.cluster.votes`)."""
 
     model: Model | None = None
     witness: str | None = None
@@ -86,15 +85,15 @@ class QuorumPlan(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
-    """A cluster: nodes in order, groups, resources in order of their groups, its timing, and its policy at restores.
+    """A cluster's configuration: ordered nodes, groups, resources in group order, timing and restore policy.
 
-    `release`: which of its generation. `defaults`: common properties where nobody has set them, if not the release's.
-    `starts_at`: the local time of day when time starts, in microseconds since midnight.
-    `stated_engine`: when its engine saves, where that is not as its generation does it.
-    `clocks`: those of the nodes whose clock is not right.
+    `release`: the release within its generation. `defaults`: overrides of the release's common property defaults.
+    `starts_at`: the local time of day at the start, in microseconds since midnight.
+    `stated_engine`: overrides of the generation's `Obligations`.
+    `clocks`: the nodes whose clocks have an offset or drift.
     `networks`: by name, in order (`failsim.cluster.network`).
-    `collected`: for each node of a real cluster, the keys that were read completely; empty: it is written by hand.
-    `name`: the cluster's own name; empty: the scenario does not state it.
+    `collected`: for each node of a real cluster, the keys that were read completely; empty for a handwritten plan.
+    `name`: the cluster's name; empty if the scenario gives none.
     """
 
     nodes: tuple[str, ...]
@@ -115,12 +114,12 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def quorum(self) -> QuorumConfiguration:
-        """How the cluster counts its votes: as it was told, or else as its release does."""
+        """The quorum configuration: explicit settings, or else the release's defaults."""
         return _quorum(self.profile, self.release, len(self.nodes), self.stated_quorum)
 
     @property
     def obligations(self) -> Obligations:
-        """When its engine saves, beyond the restore before online that every engine owes."""
+        """The events on which checkpoints are saved. (Every engine restores before online.)"""
         return msgspec.structs.replace(GENERATIONS[self.profile].obligations, **self.stated_engine)
 
     def since(self, release: str) -> bool:
@@ -147,9 +146,9 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def network_names(self) -> dict[str, str]:
-        """The computer names that the cluster gives to its groups, with the resource of each (fact 191).
+        """The computer names of the cluster's groups, each mapped to its resource (fact 191).
 
-        Assumed: who has not stated one calls the resource so, alone or in parentheses, as SQL Server's setup does.
+        Assumed: without the property, it is the resource's name or its part in parentheses, as SQL Server setup has it.
         """
         found = {}
         for name, planned in self.resources.items():
@@ -161,7 +160,7 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
         return {network: name for network, name in found.items() if network and " " not in network}
 
     def clock(self, node: str | None) -> NodeClock:
-        """The node's clock; nobody's is right."""
+        """Return the node's clock, or an exact clock for None."""
         return self.clocks.get(node, TRUE) if node else TRUE
 
     def first_owner(self, group: str) -> str:
@@ -171,7 +170,7 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def reports_networks(self) -> bool:
-        """Whether the scenario states its networks: what becomes of them, and of whom they connect, is logged then."""
+        """Whether the scenario lists its networks. Only then are network and node removal events logged."""
         return UNNAMED not in self.networks
 
     @property
@@ -181,7 +180,7 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def under(plan: ClusterPlan, profile: Profile) -> ClusterPlan:
-    """The same cluster under a generation of the product: what was stated stays, all else is the generation's."""
+    """Return the plan for another generation: explicit settings are kept, and defaults are replaced."""
     release = release_of(profile, plan.release)
     times = timing(profile, release, plan.timing.stated)
     return msgspec.structs.replace(plan, profile=profile, release=release, timing=times)
@@ -211,5 +210,5 @@ def _quorum(profile: Profile, release: str, nodes: int, stated: QuorumPlan) -> Q
 
 @lru_cache(maxsize=4096)
 def guid(kind: str, name: str) -> str:
-    """A stable GUID for a thing of the cluster, so that equal scenarios name equal files."""
+    """Return a deterministic GUID for a cluster object, so that equal scenarios produce equal file names."""
     return str(uuid.uuid5(uuid.NAMESPACE_URL, f"failsim:{kind}:{name}"))

@@ -1,8 +1,7 @@
-"""The generation that a cluster is of, and the times it runs by: the generation's, but for what its scenario states.
+"""Timing of a cluster: its generation's defaults, overridden by the scenario.
 
-Every number can be set under `timing:` of a scenario, as a time or as a window of times. The numbers themselves, each
-with its source, are in `failsim.cluster.profiles`.
-
+A scenario can set every number under `timing:`, as a time or a range. The defaults and their sources are in
+`failsim.cluster.profiles`.
 Units:    microseconds of simulated time.
 """
 
@@ -37,13 +36,13 @@ Micros = NewType("Micros", int)
 GENERATIONS: dict[Profile, Generation] = {Profile.NT4: NT4, Profile.WSFC: WSFC}
 
 TIMERS: tuple[str, ...] = tuple(dict.fromkeys([*NT4.timers, *WSFC.timers]))
-"""Every timer that `timing:` can set, by its name there. A generation that has no use for one lets it be."""
+"""Every timer that `timing:` can set. A generation ignores those that it does not use."""
 
 COUNTS: tuple[str, ...] = tuple(dict.fromkeys([*NT4.counts, *WSFC.counts]))
-"""The numbers below `timing:` that count and are no times."""
+"""The settings under `timing:` that are counts rather than times."""
 
 PERIODS = ("heartbeat", "reservation_renewal", "checkpoint_retry")
-"""The timers that come round again and again: at 0 time would never go on."""
+"""Periodic timers. With a period of 0, time would never advance."""
 
 
 class Window(msgspec.Struct, frozen=True):
@@ -60,8 +59,8 @@ Span = int | Window
 class Timing(msgspec.Struct, frozen=True):
     """The timers of one run.
 
-    `spans` holds every timer of the generation, `counts` its numbers that count; `stated` what the scenario set of
-    both, so that the same scenario can run by another generation's.
+    `spans` and `counts` hold all of the generation's timers and counts. `stated` holds the scenario's overrides, so
+    that it can also run under another generation.
     """
 
     spans: dict[str, Span]
@@ -73,7 +72,7 @@ class Timing(msgspec.Struct, frozen=True):
 
 
 def release_of(profile: Profile, named: str | None = None) -> str:
-    """The release that is meant: the one named if this generation has it, else the generation's own."""
+    """Return `named` if this generation has that release, else the generation's default release."""
     generation = GENERATIONS[profile]
     return named if named in generation.releases else generation.release
 
@@ -81,7 +80,7 @@ def release_of(profile: Profile, named: str | None = None) -> str:
 def timing(
     profile: Profile = Profile.NT4, release: str | None = None, stated: Mapping[str, Span] | None = None
 ) -> Timing:
-    """The release's timing with the numbers in `stated` replaced. Raises KeyError for a name that is none."""
+    """Return the release's timing with the overrides in `stated`. Raise KeyError for an unknown name."""
     generation, named = GENERATIONS[profile], release_of(profile, release)
     spans: dict[str, Span] = {name: generation.at(each, named).value for name, each in generation.timers.items()}
     counts = {name: generation.at(each, named).value for name, each in generation.counts.items()}

@@ -1,9 +1,8 @@
-"""The common properties that decide what becomes of a failure, as they act: what is set, or else the generation's.
+"""Effective values of the common properties that control restart, failover and failback.
 
-The defaults, each with its source, are in `failsim.cluster.profiles`; every one can be set on the resource or group,
-by its documented name, or for all of them under `defaults:` of a scenario's cluster.
-
-Units:    milliseconds, but for `FailoverPeriod` (hours), the window's hours of the day, and what counts.
+The defaults and their sources are in `failsim.cluster.profiles`. Each property can be set on a resource or group by its
+documented name, or for all of them under `defaults:` in a scenario's cluster.
+Units:    milliseconds, except `FailoverPeriod` (hours), the failback window (hours of the day) and counts.
 """
 
 from __future__ import annotations
@@ -27,13 +26,11 @@ __all__ = [
 
 
 def resource_default(plan: ClusterPlan, name: str) -> int:
-    """A common property of a resource where nobody has set it."""
     generation = GENERATIONS[plan.profile]
     return plan.defaults.get(name, generation.at(generation.resource[name], plan.release).value)
 
 
 def group_default(plan: ClusterPlan, name: str) -> int:
-    """A common property of a group where nobody has set it."""
     generation = GENERATIONS[plan.profile]
     return plan.defaults.get(name, generation.at(generation.group[name], plan.release).value)
 

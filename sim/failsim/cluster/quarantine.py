@@ -1,8 +1,8 @@
-"""Quarantine: a node that leaves without a word again and again is kept out for a time, from Server 2016 on (fact 169).
+"""Node quarantine: from Server 2016 on, a node that repeatedly drops out cannot rejoin for a time (fact 169).
 
 Numbers:  the timers `quarantine_period` and `quarantine_duration`, the count `quarantine_threshold`.
-Assumed:  what counts is that the members remove the node. It may not join, but where no member is left it can form a
-          cluster with others, and is in quarantine no more. Each departure counts for an hour, cleared or not.
+Assumed:  a departure counts when the members remove the node. If no member is left, a quarantined node can form a
+          cluster with others, which ends its quarantine. Each departure counts for an hour, cleared or not.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ SINCE = "2016"
 QUARANTINED = 1672
 """EVENT_NODE_QUARANTINED (page Failover Clustering system log events)."""
 SHARE = 4
-"""Of so many nodes one may be in quarantine at a time; of fewer, one as well (page urtech.ca 2018-03)."""
+"""One in this many nodes may be quarantined at a time, and always at least one (page urtech.ca 2018-03)."""
 
 
 class LetDepartureLapse(Operation, frozen=True):
@@ -62,7 +62,7 @@ class EndQuarantine(Operation, frozen=True):
 
 
 def count_removed(lost: Sequence[str]) -> Op[None]:
-    """The members have another view, without these nodes, which left without a word."""
+    """Count the unannounced departure of each lost node, and quarantine those that reach the threshold."""
     cluster = yield from look()
     if not cluster.plan.since(SINCE):
         return

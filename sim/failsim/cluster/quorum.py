@@ -1,14 +1,12 @@
-"""Quorum: may these nodes go on as the cluster? One door for whoever has to ask, whatever the quorum model is.
+"""Quorum: decide whether a set of nodes may continue as the cluster, under any quorum model.
 
-`decides` is the answer that the nodes can give by themselves, from what they know of the cluster; `may_go_on` is the
-whole of it, with the arbitration and the time that it takes.
+`quorum_status` uses only what the nodes already know. `acquire_quorum` also runs the arbitration, which takes time.
 
-nt4:      the shared quorum disk decides. The nodes that have its owner among them go on; others challenge it: they
-          reset the bus, wait `arbitration_wait`, and try to reserve; who is refused withdraws (facts 76, 78, 80).
-wsfc:     a majority of votes decides (`failsim.cluster.votes`). Nodes that need the vote of the witness have it if one
-          of them holds it; else they register with it, wait, and preempt whoever held it
-          (`failsim.cluster.reservation`). A share is locked by one of them, as a disk is reserved (page Savill,
-          Mastering Windows Server 2016 Hyper-V).
+nt4:      the shared quorum disk decides. The side with its owner continues. Other sides challenge: they reset the bus,
+          wait `arbitration_wait`, try to reserve, and withdraw if refused (facts 76, 78, 80).
+wsfc:     a majority of votes decides (`failsim.cluster.votes`). Nodes have the witness's vote if one of them holds the
+          witness; otherwise they register, wait, and preempt the holder (`failsim.cluster.reservation`). A share is
+          locked just as a disk is reserved (page Savill, Mastering Windows Server 2016 Hyper-V).
 """
 
 from __future__ import annotations
@@ -23,7 +21,7 @@ from failsim.cluster.votes import Model, newest
 
 
 class Quorum(StrEnum):
-    """What a set of nodes that hear each other knows of its right to go on."""
+    """The quorum status of a set of connected nodes."""
 
     HELD = "held"
     """They have it: no arbitration is needed."""
@@ -32,7 +30,7 @@ class Quorum(StrEnum):
     LACKING = "lacking"
     """They cannot have it, whatever they do."""
     STALE = "stale"
-    """Their witness, a share, has seen later changes than any of them, and cannot tell them which (fact 44: 1561)."""
+    """Their file share witness has seen later changes than any of them, but cannot supply them (fact 44: 1561)."""
 
 
 def decides(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
@@ -71,10 +69,10 @@ class MayStart(Condition, frozen=True):
 
 
 def by_votes(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
-    """Whether these nodes have a majority of the votes, by the newest count that any of them knows.
+    """Return the quorum status by the newest vote assignment that any of the nodes knows.
 
-    A disk witness tells them of a newer one, since it has a copy of the cluster database; a share only that there is
-    one (TechNet cc773560; fact 30).
+    A disk witness supplies a newer assignment, as it has a copy of the cluster database. A share reveals only that one
+    exists (TechNet cc773560; fact 30).
     """
     votes = newest(cluster.nodes[node].view.votes for node in nodes)
     if cluster.witness_there:
@@ -89,16 +87,16 @@ def by_votes(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
 
 
 def in_majority(cluster: Cluster, node: str) -> bool:
-    """Whether the members that the node is in touch with hold a majority of the votes; no other may change anything.
+    """Return whether the members that the node can reach have a majority, which every change requires.
 
-    Between a cut and the regroup that follows it a minority still runs; it must neither save nor update (assumed: in
-    the product such an update finds no majority that takes it, and its sender stops before it has an answer).
+    A minority still runs between a partition and the regroup, but must neither save nor update (assumed: in Windows no
+    majority accepts such an update, and its sender stops before it gets a reply).
     """
     return decides(cluster, cluster.touched(node)) is Quorum.HELD
 
 
 def may_go_on(nodes: tuple[str, ...]) -> Op[bool]:
-    """Whether these nodes go on as the cluster, once that is decided: at once, or after an arbitration."""
+    """Return whether these nodes continue as the cluster, after an arbitration if one is needed."""
     cluster = yield from look()
     match decides(cluster, nodes):
         case Quorum.HELD:
@@ -110,13 +108,12 @@ def may_go_on(nodes: tuple[str, ...]) -> Op[bool]:
 
 
 def challenge(nodes: tuple[str, ...]) -> Op[bool]:
-    """Reset the bus, wait `arbitration_wait`, and reserve the disk: an owner that lives has renewed by then (78).
+    """Reset the bus, wait `arbitration_wait`, and reserve the disk. A live owner has renewed by then (fact 78).
 
-    Where somebody else resets the bus meanwhile, that breaks the owner's renewal as well: the wait begins anew
-    (assumed; an initiator hears of a reset by a unit attention). Without that, of two challengers the first could win
-    against an owner that defends: found by random timelines, kept by tests/laws/test_membership.py.
-
-    A persistent reservation is not broken but preempted, by one whom its holder has not thrown out meanwhile.
+    Another bus reset during the wait also breaks the owner's renewal, so the wait restarts (assumed; an initiator
+    learns of a reset by a unit attention). Otherwise the first of two challengers could beat a defending owner; see
+    tests/laws/test_membership.py.
+    A persistent reservation is instead preempted, by a challenger whose registration the holder has not removed.
     """
     cluster, resets = (yield from look()), -1
     persistent = cluster.counts_votes

@@ -1,18 +1,17 @@
-r"""The quorum log and the checkpoint of the cluster database, on the quorum disk: the memory of a cluster that is down.
+r"""The quorum log: a write-ahead log and checkpoint of the cluster database, stored on the quorum disk.
 
-    MSCS\Chk003.tmp     the database as it stood when the checkpoint was taken, a hive (KB 217147)
-    MSCS\quolog.log     the checkpoint's name and digest, then each update since, sealed one by one
+    MSCS\Chk003.tmp     the database at the time of the checkpoint, a hive (KB 217147)
+    MSCS\quolog.log     the checkpoint's name and digest, then each later update with its own checksum
 
-A checkpoint is taken when a cluster forms, when a node goes down, when the log has reached its size, and every
-CheckpointInterval (fact 85); each begins the log anew. Updates are logged while a node is down (fact 86).
-Who forms a cluster takes the checkpoint, if its digest is the one in the log, and replays the log; its own CLUSDB
-counts only where these files are missing or inconsistent, whichever is the older (fact 84).
-
-Holds:    an acknowledged record is read again after any crash, and a checkpoint or the one before it with its log: a
-          new file is whole under its name before the old one goes (`store.put`). Replay is a fold: a record that the
-          checkpoint has is passed over, a gap makes the log inconsistent.
-Assumed:  how the log looks; that a record is written by writing the log anew, aside.
-Not kept: a disk that ignores reservations may lose what the stale owner's log held; images have epochs against that.
+A checkpoint is taken when a cluster forms, when a node goes down, when the log is full, and every CheckpointInterval
+(fact 85); each resets the log. Updates are logged while a node is down (fact 86).
+The forming node loads the checkpoint, if its digest matches the log, and replays the log. It uses its own CLUSDB only
+if these files are missing or inconsistent, regardless of which is older (fact 84).
+Holds:    an acknowledged record survives any crash, as does a checkpoint (or the previous one) with its log: a new file
+          is complete under its name before the old one is deleted (`store.put`). Replay skips records that the
+          checkpoint contains; a gap makes the log inconsistent.
+Assumed:  the log format; that appending rewrites the log through a temporary file.
+Limit:    a disk that ignores reservations may lose a stale owner's log records; epochs protect only images.
 """
 
 from __future__ import annotations
@@ -37,7 +36,7 @@ _CHECKPOINT = re.compile(r"Chk(\d+)\.tmp")
 
 
 class Unusable(StrEnum):
-    """Why the files say nothing."""
+    """The reason that recovery failed."""
 
     MISSING = "missing"
     LOG = "log"
@@ -45,7 +44,7 @@ class Unusable(StrEnum):
 
 
 class Recovered(msgspec.Struct, frozen=True):
-    """What the files say: the database with every logged update, and how many of those there were; or why nothing."""
+    """The result of recovery: the database and the number of replayed updates, or the reason for failure."""
 
     copy: Copy | None
     replayed: int = 0
@@ -53,7 +52,7 @@ class Recovered(msgspec.Struct, frozen=True):
 
 
 def recover() -> Op[Recovered]:
-    """The database as checkpoint and log have it."""
+    """Rebuild the database from the checkpoint and the log."""
     log = yield from read_file(LOG)
     if log is None:
         return Recovered(None, unusable=Unusable.MISSING)
@@ -66,7 +65,7 @@ def recover() -> Op[Recovered]:
 
 
 def replayed(checkpoint: DatabaseFile, records: tuple[LogRecord, ...]) -> Recovered:
-    """The checkpoint with the updates after it, in their order."""
+    """Apply the records that are newer than the checkpoint, in order."""
     copy = Copy(checkpoint.sequence, EMPTY.with_key(ROOT, checkpoint.tree))
     count = 0
     for record in records:
@@ -80,12 +79,12 @@ def replayed(checkpoint: DatabaseFile, records: tuple[LogRecord, ...]) -> Recove
 
 
 def digest(checkpoint: DatabaseFile) -> str:
-    """What the log's first record says of a checkpoint: its contents, whatever its file's bytes."""
+    """Return the checkpoint's digest for the log header. It depends on the contents, not on the file's bytes."""
     return f"{checkpoint.sequence}-{checkpoint.tree.digest.hex()}"
 
 
 def take_checkpoint(tenure: Tenure, copy: Copy) -> Op[LogFile | Contested | Win32]:
-    """Make a checkpoint durable, then an empty log that goes on from it; older checkpoints go. The log as it is now."""
+    """Durably write a checkpoint and an empty log, then delete older checkpoints. Return the new log."""
     rival = yield from newer_claim(tenure.epoch)
     if rival is not None:
         return rival
@@ -103,7 +102,7 @@ def take_checkpoint(tenure: Tenure, copy: Copy) -> Op[LogFile | Contested | Win3
 
 
 def append(tenure: Tenure, log: LogFile, record: LogRecord) -> Op[LogFile | Contested | Win32]:
-    """Make a record durable at the log's end. The log as it is now."""
+    """Durably append a record. Return the new log."""
     rival = yield from newer_claim(tenure.epoch)
     if rival is not None:
         return rival

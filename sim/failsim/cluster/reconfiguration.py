@@ -1,11 +1,9 @@
-"""What an administrator's command changes in the setup of a cluster that runs: owners, dependencies, what there is.
+"""Configuration changes to a running cluster: owners, dependencies, resources, groups, nodes and quorum.
 
-A change is data. `refusal` says by which documented error the cluster refuses it; `applied` is the cluster after it,
-whatever it refuses, so that a refused command can say what it intended. Neither does anything.
-
-Sources:  MS-CMRP by section of protocol version 2, the generation of `nt4`, where nothing else is cited.
-Assumed:  that names identify what they name (a thing that was deleted and made again has its old GUID); the numbers
-          that are marked so below.
+A change is data with two pure methods. `refusal` returns the documented error, if any. `applied` returns the changed
+cluster even for a refused change, so that a refused command can report what it intended.
+Sources:  section numbers refer to MS-CMRP, protocol version 2 (the `nt4` generation), unless noted.
+Assumed:  names are identities (a deleted and re-created object gets its old GUID); the error numbers marked below.
 """
 
 from __future__ import annotations
@@ -180,7 +178,7 @@ class RemoveDependency(Change, frozen=True, tag=True):
 
 
 class SetDependencies(Change, frozen=True, tag=True):
-    """`Set-ClusterResourceDependency`: it needs these and no others."""
+    """`Set-ClusterResourceDependency`: replace the resource's dependencies."""
 
     resource: str
     on: tuple[str, ...]
@@ -213,7 +211,7 @@ def _while_online(cluster: Cluster, resource: str) -> Win32 | None:
     return Win32.RESOURCE_ONLINE if online else None
 
 
-# --- what there is ------------------------------------------------------------------------------------------
+# --- resources, groups and nodes ----------------------------------------------------------------------------
 
 
 class CreateResource(Change, frozen=True, tag=True):
@@ -407,8 +405,9 @@ class EvictNode(Change, frozen=True, tag=True):
 
 
 class SetQuorum(Change, frozen=True, tag=True):
-    """`Set-ClusterQuorum`: what has a vote. Where a shared disk is the quorum there is nothing else to set (number
-    assumed). `witness` None: a disk of the usual name.
+    """`Set-ClusterQuorum`: set the quorum model. `witness` None means a disk with the default name.
+
+    `nt4` supports only the shared disk (the error number is assumed).
     """
 
     model: Model
@@ -474,7 +473,7 @@ class SetLowerPriority(Change, frozen=True, tag=True):
 
 
 def _with_quorum(cluster: Cluster, **changed: object) -> Cluster:
-    """The cluster with its quorum set otherwise: the members agree at once on who has a vote."""
+    """Return the cluster with changed quorum settings. The members reassign the votes at once."""
     stated = replace(cluster.plan.stated_quorum, **changed)
     set_otherwise = replace(cluster, plan=replace(cluster.plan, stated_quorum=stated))
     witness = set_otherwise.witness_there
@@ -484,7 +483,7 @@ def _with_quorum(cluster: Cluster, **changed: object) -> Cluster:
 
 
 def _costs_quorum(cluster: Cluster, change: Change) -> Win32 | None:
-    """A change by which those who make it would have no majority is refused (assumed, with its number)."""
+    """Refuse a change that would leave the members without a majority (assumed, as is the error number)."""
     after = change.applied(cluster, "")
     members = after.in_touch(after.view.members)
     return None if after.votes.suffice(members, after.holds_witness(members)) else Win32.INVALID_STATE

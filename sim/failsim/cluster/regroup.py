@@ -1,14 +1,13 @@
-"""Regroup: from who hears whom to each group of survivors, in stages.
+"""The regroup algorithm: compute the surviving sets of nodes from the connectivity graph.
 
-Stages:   activate (who misses a member says so, and whoever hears it takes part), closing (each learns who else takes
-          part, and whom it hears), pruning (those who do not all hear each other become a set that does; it must have
-          the quorum resource), cleanup 1 and 2 (what the lost nodes had under way is settled), stabilized (a new view).
-          "Nodes move together, the survivors must contain the quorum owner" (Vogels et al., FTCS 1998; fact 76).
-Holds:    survivors hear each other, both ways; two sets of survivors share no node.
-Assumed:  of the sets that are fully connected the one with the owner of the quorum resource is taken, then the largest,
-          then the one whose nodes come first in the plan's order. A node hears of another through a third.
-
-Pure functions over frozen data; `failsim.cluster.membership` runs them, in the time that each stage takes.
+Stages:   activate (a node that lost a member announces it, and all that hear it take part), closing (each learns the
+          participants and their connectivity), pruning (reduce to a fully connected set, which must have the quorum
+          resource), cleanup 1 and 2 (settle the lost nodes' pending work), stabilized (a new view). "Nodes move
+          together, the survivors must contain the quorum owner" (Vogels et al., FTCS 1998; fact 76).
+Holds:    survivors hear each other in both directions; sets of survivors are disjoint.
+Assumed:  among fully connected sets, the one with the quorum owner wins, then the largest, then the first in plan
+          order. Nodes relay information about other nodes.
+These functions are pure; `failsim.cluster.membership` runs them and adds the timing.
 """
 
 from __future__ import annotations
@@ -24,14 +23,14 @@ Hearing = frozenset[tuple[str, str]]
 
 
 class Side(msgspec.Struct, frozen=True):
-    """Nodes that hear of each other: who of them may go on, if the quorum allows it, and who is pruned."""
+    """A strongly connected component: the nodes that continue if they have quorum, and those that are pruned."""
 
     survivors: tuple[str, ...]
     pruned: tuple[str, ...]
 
 
 def hearing(cluster: Cluster, nodes: tuple[str, ...]) -> Hearing:
-    """Who of the nodes hears whom."""
+    """Return the connectivity graph of the nodes."""
     return frozenset(
         (listener, speaker)
         for listener in nodes
@@ -41,7 +40,7 @@ def hearing(cluster: Cluster, nodes: tuple[str, ...]) -> Hearing:
 
 
 def activated(cluster: Cluster, starter: str) -> tuple[str, ...]:
-    """Who takes part in a regroup that a node starts: whoever shares its view and hears one that takes part."""
+    """Return the nodes that join `starter`'s regroup: those that share its view and hear a participant."""
     view = cluster.nodes[starter].view
     free = [
         node
@@ -58,7 +57,7 @@ def activated(cluster: Cluster, starter: str) -> tuple[str, ...]:
 
 
 def sides(nodes: tuple[str, ...], heard: Hearing, owner: str | None) -> tuple[Side, ...]:
-    """What becomes of the nodes: each decides by all that it hears of, so that those who hear of each other agree."""
+    """Split the nodes into sides. Each decides from all nodes that it hears of, so the nodes of a side agree."""
     speakers = {node: {other for other in nodes if (node, other) in heard} for node in nodes}
     known = {node: _hears_of(node, speakers) for node in nodes}
     found = []
@@ -73,7 +72,7 @@ def sides(nodes: tuple[str, ...], heard: Hearing, owner: str | None) -> tuple[Si
 
 
 def pruned_to(nodes: tuple[str, ...], heard: Hearing, owner: str | None) -> tuple[str, ...]:
-    """The set of nodes in which each hears each, with the owner in it if there is one, as large as there is."""
+    """Return the largest fully connected set, preferring one that contains `owner`."""
 
     def rank(chosen: tuple[str, ...]) -> tuple[bool, int, list[int]]:
         return owner in chosen, len(chosen), [-nodes.index(node) for node in chosen]
@@ -82,7 +81,7 @@ def pruned_to(nodes: tuple[str, ...], heard: Hearing, owner: str | None) -> tupl
 
 
 def _fully_connected(chosen: tuple[str, ...], candidates: tuple[str, ...], heard: Hearing) -> Iterator[tuple[str, ...]]:
-    """Sets of nodes that all hear each other and begin like this: all that could not be larger, some that could."""
+    """Yield cliques that extend `chosen`: all maximal ones, and some that are not."""
     if not candidates:
         yield chosen
         return
@@ -94,7 +93,7 @@ def _fully_connected(chosen: tuple[str, ...], candidates: tuple[str, ...], heard
 
 
 def _hears_of(node: str, speakers: dict[str, set[str]]) -> set[str]:
-    """The node, and whoever it hears, directly or by way of others; `speakers`: whom each hears directly."""
+    """Return the nodes that `node` hears directly or transitively, including itself."""
     found, more = {node}, {node}
     while more:
         more = {speaker for listener in more for speaker in speakers[listener]} - found

@@ -1,16 +1,13 @@
-"""Persistent reservations: whose a shared disk is, as the disk itself keeps it (`wsfc`).
+"""SCSI persistent reservations: the ownership state that a shared disk keeps (`wsfc`).
 
-A node registers its key, and one that has registered may reserve the disk; the reservation stays when its holder is
-gone, until another registered node preempts it. So nothing ever breaks it, as a bus reset breaks the reservations of
-the generation before. The holder defends: every `reservation_renewal` it throws out the registration of whoever
-challenges it. A challenger registers, lets `arbitration_wait` pass, and preempts if it is still registered then.
-
-Holds:    a disk has at most one holder, which is registered; a holder that defends is not preempted, one that has
-          stopped is.
-Never:    a disk that forgets its registrations, or grants what it should not (`ignore-reservations` is of bus resets).
+A node registers its key and may then reserve the disk. The reservation outlives its holder until another registered
+node preempts it; unlike in `nt4`, no bus reset breaks it. Every `reservation_renewal`, the holder defends by removing
+other registrations. A challenger registers, waits `arbitration_wait`, and preempts if it is still registered.
+Holds:    a disk has at most one holder, which is registered; a defending holder is not preempted, a stopped one is.
+Never:    a disk that forgets registrations or grants wrongly (`ignore-reservations` applies only to bus resets).
 Sources:  SPC-3 5.6 (registering, reserving, preempting); fact 82 (Clear-ClusterDiskReservation speaks of "the
           persistent reservation"); electricmonk.org.uk 2012-11-15 ("disks are never left in an unprotected state").
-Assumed:  the defence itself, by what the generation before does (fact 78): no document gives it for this one.
+Assumed:  the defense, by analogy with `nt4` (fact 78); it is not documented for this generation.
 """
 
 from __future__ import annotations
@@ -26,19 +23,19 @@ class Reservation(msgspec.Struct, frozen=True):
 
 
 def register(disk: Reservation, node: str) -> Reservation:
-    """The node's key is known to the disk; that alone lets it write nothing."""
+    """Register the node's key. This alone does not allow it to write."""
     return Reservation(disk.registered | {node}, disk.holder)
 
 
 def reserve(disk: Reservation, node: str) -> Reservation | None:
-    """The disk is the node's; None (a conflict) where somebody else holds it, or the node has not registered."""
+    """Reserve the disk. Return None (a conflict) if another node holds it or the node is not registered."""
     if node not in disk.registered or disk.holder not in (None, node):
         return None
     return Reservation(disk.registered, node)
 
 
 def preempt(disk: Reservation, node: str) -> Reservation | None:
-    """The disk is the node's, and its holder's registration is gone; None (a conflict) without a registration."""
+    """Take the disk and remove the old holder's registration. Return None (a conflict) if not registered."""
     if node not in disk.registered:
         return None
     left = disk.registered - ({disk.holder} if disk.holder is not None and disk.holder != node else set())
@@ -46,11 +43,11 @@ def preempt(disk: Reservation, node: str) -> Reservation | None:
 
 
 def defend(disk: Reservation) -> Reservation:
-    """The holder throws out every other registration: it is there, and means to stay."""
+    """Remove every registration except the holder's."""
     assert disk.holder in disk.registered, f"{disk.holder} defends what it does not hold: {disk}"
     return Reservation(frozenset({disk.holder}), disk.holder)
 
 
 def release(disk: Reservation, node: str) -> Reservation:
-    """A holder that leaves gives the disk free, and takes its registration away."""
+    """Remove the node's registration, and its reservation if it holds one."""
     return Reservation(disk.registered - {node}, None if disk.holder == node else disk.holder)

@@ -1,8 +1,8 @@
-"""A resource's own life: online, offline, failed and restarted.
+"""Lifecycle of a resource: online, offline, failure and restart.
 
-The order is the product's: what it depends on comes first, then its checkpoints are restored, then its own
-start (MSDN checkpointing; KB 171791); offline the other way round, and the checkpoints are saved once the
-process has stopped and before the state is Offline (assumed: fact 144).
+As in Windows, dependencies come online first, then checkpoints are restored, then the resource starts (MSDN
+checkpointing; KB 171791). Offline reverses the order. Checkpoints are saved after the process stops and before the
+state becomes Offline (assumed: fact 144).
 """
 
 from __future__ import annotations
@@ -78,7 +78,7 @@ class BringOnline(Operation, frozen=True):
 
 
 class PollResource(Operation, frozen=True):
-    """The Resource Monitor asks of a resource that is online whether it looks alive (fact 63)."""
+    """The Resource Monitor's LooksAlive poll of an online resource (fact 63)."""
 
     resource: str
 
@@ -91,7 +91,7 @@ class PollResource(Operation, frozen=True):
 
 
 class PollClosely(Operation, frozen=True):
-    """The Resource Monitor asks of it whether it is alive: more seldom, and a process that hangs fails this one."""
+    """The Resource Monitor's IsAlive poll. It is less frequent and also detects a hung process."""
 
     resource: str
 
@@ -123,7 +123,7 @@ class TakeOffline(Operation, frozen=True):
         name = self.resource
         cluster = yield from wait_for(Settled((name,)))
         if cluster.owner(name) != self.host:
-            return  # it failed while this waited, and its group went on without it
+            return  # it failed during the wait, and its group has moved
         if cluster.resources[name].state is State.ONLINE:
             yield from set_state(name, State.OFFLINE_PENDING)
         dependents = cluster.dependents(name)
@@ -169,9 +169,9 @@ class HandleFailure(Operation, frozen=True):
 
 
 class Recover(Operation, frozen=True):
-    """What becomes of a failed resource: a restart, or its group moves, or it stays failed (facts 65, 68, 71).
+    """Recovery of a failed resource: restart it, fail its group over, or leave it failed (facts 65, 68, 71).
 
-    `failure` is the failure that it belongs to, `within` how many there were within the restart period.
+    `failure` numbers the failure being handled; `within` counts the failures within the restart period.
     """
 
     resource: str
@@ -245,7 +245,7 @@ class Recover(Operation, frozen=True):
 
 
 def failed(cluster: Cluster, resource: str) -> str:
-    """Event 1069 in the words of its generation (WSFC events)."""
+    """Return the generation's text for event 1069 (WSFC events)."""
     role = f" in clustered role '{cluster.plan.resources[resource].group}'" if cluster.counts_votes else ""
     return f"Cluster resource '{resource}'{role} failed."
 

@@ -1,10 +1,8 @@
-"""The state of a cluster as frozen data, and the questions one asks of it.
+"""Immutable cluster state, with queries and transitions.
 
-One copy of what membership and global update keep equal on every member (fact 87). Who is a member is each node's
-own view; `Cluster.view` is the one of those who go on, and at most one is active (see `active_views`). What a node
-still runs after others have taken it, because it knows nothing of them, is what it `clings` to.
-
-Units: none; nothing here knows a time.
+There is one copy of the state that membership and global update keep equal on all members (fact 87). Each node has its
+own view of the membership; `Cluster.view` is the surviving side's, and at most one is active (see `active_views`).
+Units: none; this module has no notion of time.
 """
 
 from __future__ import annotations
@@ -46,7 +44,7 @@ class State(StrEnum):
 
 
 class Process(StrEnum):
-    """How a process was found that had been asked to start or to end."""
+    """The outcome of asking a process to start or stop."""
 
     READY = "ready"
     GONE = "gone"
@@ -68,10 +66,9 @@ class Stage(StrEnum):
 
 
 class View(msgspec.Struct, frozen=True):
-    """Whom a node takes for the cluster: `epoch` counts regroups, joins and departures; `owner`: of the quorum disk.
+    """A node's view of the membership. `epoch` counts regroups, joins and departures; `owner` has the quorum disk.
 
-    `votes`: who has a vote, as these members agreed (`failsim.cluster.votes`); a node that is none any more remembers
-    them.
+    `votes`: the vote assignment of these members (`failsim.cluster.votes`). A node remembers it after leaving.
     """
 
     epoch: int = 0
@@ -81,17 +78,16 @@ class View(msgspec.Struct, frozen=True):
 
 
 class Node(msgspec.Struct, frozen=True):
-    """`system`: the operating system runs, whatever its cluster service does.
+    """The state of a node. `system`: the operating system is running, even if the Cluster service is not.
 
-    `paused`: it was told to pause, and comes back Paused until it is resumed (MSDN clusnode-pause).
-    `frozen`: nothing on it moves (a debugger, a stall of its hardware), and it knows nothing of that.
-    `evicted`: it belongs to the cluster no more, and its cluster service cannot start.
-    `view` and `stage`: whom it takes for members, and how far it is in a regroup. `clings`: the resources that run here
-    though others, whom it does not hear, have taken their groups. `waits`: its cluster service has started, and can
-    neither join nor form yet. `revision`: the last change of the cluster database that it has.
-    `drained`: the groups that went elsewhere when it was paused.
-    `departed`: how often it ever left without a word. `departures`: which of those still count. `quarantine`: the one
-    for which it may not join (`failsim.cluster.quarantine`); 0: it may.
+    `paused`: it rejoins as Paused until it is resumed (MSDN clusnode-pause). `drained`: groups moved by the pause.
+    `frozen`: it is stalled (by a debugger or its hardware) and unaware of that.
+    `evicted`: it no longer belongs to the cluster, and its service cannot start.
+    `view`, `stage`: its view of the membership and its regroup stage. `revision`: its last cluster database change.
+    `clings`: resources that still run here although unreachable nodes have taken their groups (split brain).
+    `waits`: its service has started but can neither join nor form yet.
+    `departed`: its total of unannounced departures. `departures`: those that still count. `quarantine`: the one for
+    which it is quarantined (`failsim.cluster.quarantine`), or 0.
     """
 
     state: NodeState = NodeState.UP
@@ -111,14 +107,14 @@ class Node(msgspec.Struct, frozen=True):
 
     @property
     def as_member(self) -> NodeState:
-        """What it is once it has joined or formed a cluster."""
+        """The node's state after it joins or forms a cluster."""
         return NodeState.PAUSED if self.paused else NodeState.UP
 
 
 class Resource(msgspec.Struct, frozen=True):
-    """`wanted`: brought online by whoever brings its group online. `hung`: its process is there, and answers nothing.
+    """The state of a resource. `wanted`: it comes online with its group. `hung`: its process does not respond.
 
-    `failed`: how often it ever failed. `failures`: which of those were within the restart period, on this node.
+    `failed`: its total of failures. `failures`: those within the restart period, on this node.
     """
 
     state: State = State.ONLINE
@@ -137,9 +133,9 @@ FAILED = Resource(State.FAILED, process=False)
 
 
 class Group(msgspec.Struct, frozen=True):
-    """`moving`: on its way to another node.
+    """The state of a group.
 
-    `failed_over`: how often it ever was for failure. `failovers`: which of those were within the failover period.
+    `failed_over`: its total of failovers caused by failures. `failovers`: those within the failover period.
     """
 
     owner: str
@@ -149,20 +145,16 @@ class Group(msgspec.Struct, frozen=True):
 
 
 class Cluster(msgspec.Struct, frozen=True):
-    """The cluster: what those in `view` agree on, and how it is with each node and with what connects them.
+    """The state that the members of `view` agree on, plus the state of each node, network and witness.
 
-    `quorum_owner`: the node that was granted the quorum disk last, if it is up. `reserved_by`: who holds the
-    reservation on the disk; `resets`: how often it was broken; `ignores`: the disk grants it to everybody.
-    `disk_gone`: whoever accesses it finds it gone.
-    `cuts`: what nobody hears; `delayed`: networks on which nothing arrives yet; `losses`: by network.
-    `forming`: the nodes that arbitrate for the quorum disk to form a cluster.
-
-    `reservation`: who has registered with the disk, and holds it, where that is persistent
-    (`failsim.cluster.reservation`).
-    `share_gone`: nobody reaches the share that is the witness. `witness_online`: what the members know of the witness,
-    `witness`: the votes that it was told of last, and `witness_revision` the last change of the cluster database.
-
-    `plan` is the one place where the cluster's setup stands: commands change it (`failsim.cluster.reconfiguration`).
+    `quorum_owner`: the node last granted the quorum disk, if it is up. `reserved_by`: the reservation's holder.
+    `resets`: the number of bus resets. `ignores`: the disk grants every reservation. `disk_gone`: it is inaccessible.
+    `cuts`: broken links. `delayed`: networks whose traffic is held back. `losses`: loss rates by network.
+    `forming`: the nodes that are arbitrating to form a cluster.
+    `reservation`: the disk's persistent reservation (`failsim.cluster.reservation`).
+    `share_gone`: the file share witness is unreachable. `witness_online`: the members consider the witness online.
+    `witness`, `witness_revision`: the last votes and database revision written to the witness.
+    `plan`: the only copy of the configuration; commands replace it (`failsim.cluster.reconfiguration`).
     """
 
     plan: ClusterPlan
@@ -189,14 +181,14 @@ class Cluster(msgspec.Struct, frozen=True):
         """The node that owns the resource's group."""
         return self.groups[self.plan.resources[resource].group].owner
 
-    # --- who hears whom ---
+    # --- connectivity ---
 
     def carries(self, link: Link) -> bool:
-        """Whether what is sent there arrives, loss aside."""
+        """Return whether the link delivers messages, ignoring random loss."""
         return link not in self.cuts and link.network not in self.delayed
 
     def hears(self, listener: str, speaker: str) -> bool:
-        """Whether a network between nodes carries what one says to the other, if both run."""
+        """Return whether an internal network delivers from `speaker` to `listener`, assuming both run."""
         if listener == speaker or not (self.cuts or self.delayed):
             return True
         between = self.plan.internal_networks
@@ -207,7 +199,7 @@ class Cluster(msgspec.Struct, frozen=True):
         return self.hears(one, other) and self.hears(other, one)
 
     def listeners(self, node: str) -> tuple[str, ...]:
-        """The nodes that take this one for a member, and wait for its heartbeats."""
+        """Return the active nodes that expect heartbeats from this one."""
         found: tuple[str, ...] = ()
         for other in self.plan.nodes:
             if other != node and self.expects(other, node) and self.is_active(other):
@@ -215,11 +207,11 @@ class Cluster(msgspec.Struct, frozen=True):
         return found
 
     def expects(self, listener: str, node: str) -> bool:
-        """Whether the one takes the other for a member."""
+        """Return whether `node` is in `listener`'s view."""
         return node in self.nodes[listener].view.members
 
     def silent(self, node: str) -> tuple[Link, ...]:
-        """The links over which the node's heartbeats are waited for, and cannot be heard."""
+        """Return the links on which the node's heartbeats are expected but cannot arrive."""
         active = self.is_active(node)
         if active and not (self.cuts or self.delayed):
             return ()
@@ -227,7 +219,7 @@ class Cluster(msgspec.Struct, frozen=True):
         return tuple(filterfalse(self.carries, links)) if active else links
 
     def outcasts(self, node: str) -> tuple[str, ...]:
-        """Those who hear this member of the cluster, and are none of it: they hear that they were put out."""
+        """Return the non-members that hear this member and so learn that they were removed."""
         if len(self.view.members) == len(self.nodes) or node not in self.view.members or not self.is_active(node):
             return ()
         found: tuple[str, ...] = ()
@@ -236,10 +228,10 @@ class Cluster(msgspec.Struct, frozen=True):
                 found += (other,)
         return found
 
-    # --- who is a member ---
+    # --- membership ---
 
     def is_up(self, node: str) -> bool:
-        """Whether the node takes itself for a member: Up, or Paused, which hosts no new groups (fact 60)."""
+        """Return whether the node considers itself a member: Up, or Paused, which takes no new groups (fact 60)."""
         return self.nodes[node].state in _UP
 
     def is_paused(self, node: str | None) -> bool:
@@ -247,12 +239,12 @@ class Cluster(msgspec.Struct, frozen=True):
         return node is not None and self.nodes[node].state is NodeState.PAUSED
 
     def is_active(self, node: str) -> bool:
-        """Whether it takes itself for a member, and does not stand still."""
+        """Return whether the node is up and not frozen."""
         seen = self.nodes[node]
         return seen.state in _UP and not seen.frozen
 
     def runs(self, node: str) -> bool:
-        """Whether a cluster service runs on the node, as a member or on its way to be one, and does not stand still."""
+        """Return whether the node's service is up or joining, and not frozen."""
         return self.nodes[node].state is not NodeState.DOWN and not self.nodes[node].frozen
 
     def arbitrates(self, node: str) -> bool:
@@ -264,7 +256,7 @@ class Cluster(msgspec.Struct, frozen=True):
         return tuple(filter(self.is_up, self.view.members))
 
     def active(self) -> tuple[str, ...]:
-        """The members that do not stand still."""
+        """Return the members that are not frozen."""
         return tuple(filter(self.is_active, self.view.members))
 
     def hears_a_member(self, node: str) -> bool:
@@ -272,10 +264,10 @@ class Cluster(msgspec.Struct, frozen=True):
         return any(self.connected(node, member) for member in self.active())
 
     def active_views(self) -> frozenset[View]:
-        """The views by which somebody can act: held by each of their members that moves, with the owner of the quorum
-        disk among them, and not by all of them in a regroup.
+        """Return the views that can act: shared by all their active members, who include the quorum owner and are not
+        all in a regroup.
 
-        A node that was stalled may hold an older one, by which nobody acts any more, until it finds that out.
+        A node that was frozen may hold an older, inactive view until it notices.
         """
         views = {seen.view for node, seen in self.nodes.items() if self.is_active(node)}
         return frozenset(view for view in views if self._acts_by(view))
@@ -289,12 +281,12 @@ class Cluster(msgspec.Struct, frozen=True):
     # --- the quorum disk ---
 
     def owns_quorum(self, node: str) -> bool:
-        """Whether the node takes itself for the owner of the quorum disk."""
+        """Return whether the node believes that it owns the quorum disk."""
         seen = self.nodes[node]
         return seen.state is not NodeState.DOWN and node in (self.quorum_owner, seen.view.owner)
 
     def goes_on_apart(self, node: str) -> bool:
-        """Whether the node, and an owner whom it reaches, go on as if no others had taken the quorum disk."""
+        """Return whether the node is in a split brain: it follows a stale owner of the quorum disk."""
         owner = self.nodes[node].view.owner
         if not self.is_active(node) or node in self.view.members or owner in (None, self.quorum_owner):
             return False
@@ -324,7 +316,7 @@ class Cluster(msgspec.Struct, frozen=True):
 
     @property
     def witness_there(self) -> bool:
-        """Whether whoever asks the witness for its vote gets an answer; False where there is none."""
+        """Whether a witness exists and responds."""
         match self.plan.quorum.model:
             case Model.NODE_AND_SHARE:
                 return not self.share_gone
@@ -341,19 +333,19 @@ class Cluster(msgspec.Struct, frozen=True):
         return max(self.nodes[node].revision for node in nodes) < self.witness_revision
 
     def touched(self, node: str) -> tuple[str, ...]:
-        """The members that this one hears, and that hear it: those who get a change that it makes."""
+        """Return the active members that are connected to the node and so receive its changes."""
         return tuple(other for other in self.active() if self.connected(node, other))
 
     def in_touch(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
-        """Those of the nodes that run and hear the owner of the core group, or else the first of them that runs."""
+        """Return the running `nodes` that are connected to the core group's owner, or else to the first of them."""
         running = [node for node in nodes if self.runs(node)]
         first = self.quorum_owner if self.quorum_owner in running else next(iter(running), None)
         return tuple(node for node in running if first is not None and self.connected(first, node))
 
     def gathered(self, node: str) -> tuple[str, ...]:
-        """The nodes that wait to form a cluster, and hear this one and each other; it is one of them.
+        """Return a fully connected set of nodes, including this one, that are waiting to form a cluster.
 
-        Where a disk alone is the quorum each tries by itself, and the others join whoever was granted it.
+        Without vote-based quorum each node tries alone, and the others join the winner.
         """
         found = [node]
         if not self.counts_votes:
@@ -401,11 +393,10 @@ class Cluster(msgspec.Struct, frozen=True):
         return self.best_owner(group, besides=besides, after=after) or next(self._owners(group, besides, after), None)
 
     def by_chance(self, group: str, found: str, *, besides: str | None = None, moved: bool = False) -> tuple[str, ...]:
-        """The nodes of which chance decides who takes the group, `found` first, which an unseeded run takes.
+        """Return the candidates for a random choice of owner. `found`, which an unseeded run picks, comes first.
 
-        A group without preferred owners goes to any node that is up when its own has failed, or when it is moved and
-        nobody says where to; one with preferred owners too, when it is `moved` and none of them is up (KB 299631;
-        facts 152, 153).
+        A group without preferred owners goes to any node that is up, after a node failure or a move without a target.
+        So does a group with preferred owners, if it is `moved` and none of them is up (KB 299631; facts 152, 153).
         """
         preferred = self.plan.groups[group].preferred_owners
         if preferred and not (moved and found not in preferred):
@@ -440,7 +431,7 @@ class Cluster(msgspec.Struct, frozen=True):
         return tuple(name for name in self.plan.resources if name in found and name != resource)
 
     def all_dependencies(self, resource: str) -> tuple[str, ...]:
-        """What this resource depends on, directly or not, in the plan's order."""
+        """Return the resource's transitive dependencies, in plan order."""
         planned, found = self.plan.resources, [resource]
         for name in found:  # it grows meanwhile
             found += [need for need in planned[name].depends_on if need not in found] if name in planned else ()
@@ -453,7 +444,7 @@ def _links(speaker: str, listeners: tuple[str, ...], *networks: str) -> tuple[Li
 
 
 def at_start(plan: ClusterPlan) -> Cluster:
-    """The cluster when time starts: formed, quorum disk at the first node, online what the plan has online."""
+    """Return the initial state: a formed cluster whose first node owns the quorum disk."""
     votes = adjusted(plan.quorum, plan.nodes, configured(plan.quorum, plan.nodes), plan.nodes, plan.quorum.has_witness)
     view = View(1, plan.nodes, plan.nodes[0], votes)
     return Cluster(
@@ -476,15 +467,14 @@ def at_start(plan: ClusterPlan) -> Cluster:
 
 
 def with_node(cluster: Cluster, name: str, **changed: object) -> Cluster:
-    """The cluster with one node changed."""
     node = msgspec.structs.replace(cluster.nodes[name], **changed)
     return msgspec.structs.replace(cluster, nodes={**cluster.nodes, name: node})
 
 
 def with_view(cluster: Cluster, members: tuple[str, ...]) -> Cluster:
-    """The cluster whose members these are from now on: each that is up has the new view, and is in no regroup.
+    """Install a new view on each member that is up, which ends its regroup.
 
-    Where they have quorum, they agree on who has a vote from now on.
+    If the members have quorum, they also reassign the votes.
     """
     owner = cluster.quorum_owner if cluster.quorum_owner in members else None
     epoch = 1 + max(cluster.view.epoch, *(cluster.nodes[node].view.epoch for node in cluster.plan.nodes))
@@ -527,10 +517,10 @@ def hears_of(cluster: Cluster, other: str, node: str) -> bool:
 def with_votes(
     cluster: Cluster, members: tuple[str, ...], *, agreeing: tuple[str, ...], before: Cluster | None = None
 ) -> Cluster:
-    """The cluster when those who agree have given the votes to these members; as it was where they have no quorum.
+    """Reassign the votes to `members`, provided that the `agreeing` nodes have quorum.
 
-    What they agree on, each of them knows from then on, and the witness, if it is there. `before`: the cluster in which
-    they must have quorum, where it is set to count otherwise from now on.
+    The agreeing nodes learn the result, as does the witness if it is available. If the quorum settings are changing,
+    `before` is the cluster in which they must have quorum.
     """
     if not cluster.counts_votes:
         return cluster
@@ -549,7 +539,7 @@ def with_votes(
 
 
 def without_vote(cluster: Cluster, node: str) -> Cluster:
-    """The cluster if of the nodes that drew lots for the votes this one has none: all who agreed know it so."""
+    """Return the cluster in which `node` lost the random tie-break for votes, in every copy of that assignment."""
     votes = cluster.votes
     drawn = votes.without(node)
     nodes = dict(cluster.nodes)
@@ -562,7 +552,7 @@ def without_vote(cluster: Cluster, node: str) -> Cluster:
 
 
 def recorded(cluster: Cluster, nodes: tuple[str, ...]) -> Cluster:
-    """The cluster after a change of its database that these nodes have, and the witness, if one of them holds it."""
+    """Record a new database revision on `nodes`, and on the witness if one of them holds it."""
     revision = 1 + max(node.revision for node in cluster.nodes.values())
     told = cluster.witness_online and cluster.holds_witness(nodes)
     return msgspec.structs.replace(
@@ -576,12 +566,10 @@ def recorded(cluster: Cluster, nodes: tuple[str, ...]) -> Cluster:
 
 
 def with_group(cluster: Cluster, name: str, **changed: object) -> Cluster:
-    """The cluster with one group changed."""
     group = msgspec.structs.replace(cluster.groups[name], **changed)
     return msgspec.structs.replace(cluster, groups={**cluster.groups, name: group})
 
 
 def with_resource(cluster: Cluster, name: str, **changed: object) -> Cluster:
-    """The cluster with one resource changed."""
     resource = msgspec.structs.replace(cluster.resources[name], **changed)
     return msgspec.structs.replace(cluster, resources={**cluster.resources, name: resource})

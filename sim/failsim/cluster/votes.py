@@ -1,19 +1,18 @@
-"""Votes: who may go on, or form a cluster, where a quorum is a majority of votes (`wsfc`).
+"""Vote-based quorum, including dynamic quorum (`wsfc`).
 
-Every node has a vote, unless its NodeWeight is 0, and so has the witness, if there is one. Nodes that hear each other
-may go on if they hold more than half of all votes. With dynamic quorum the members take the votes of those that have
-gone, and keep the total odd, so that a cluster that loses its nodes one by one runs to the last of them.
+Every node has a vote unless its NodeWeight is 0, and so does the witness. Connected nodes have quorum if they hold more
+than half of the votes. Dynamic quorum removes the votes of departed nodes and keeps the total odd, so a cluster that
+loses nodes one by one survives down to the last.
 
-Holds:    of sets of nodes that hear nobody of each other, at most one has quorum, now or later, whatever the members
-          have agreed on in between, if each decides by the newest votes that any of it knows and the witness votes for
-          one of them only (tests/laws/test_votes.py).
-Never:    a vote is given to whoever is no member, or taken by those that have no quorum.
+Holds:    at most one side of a partition has quorum, now or later, despite any reassignments, provided that each side
+          uses the newest votes it knows and the witness votes for only one (tests/laws/test_votes.py).
+Never:    a vote is given to a non-member, or removed by nodes without quorum.
 Sources:  Set-ClusterQuorum's page (the models); MSDN clusters-dynamicquorum, nodes-nodeweight, witnessdynamicweight;
           askcore 2016-03-21 (never below three votes where there is a witness).
-Chance:   whose vote goes where their number is even, unless LowerQuorumPriorityNodeID names one ("randomly",
-          dizdarevic.ba 2013-10). Here the node with the lowest number gives it up, as technet440.rssing.com article3122
-          saw it; `Votes.lots` are those among whom it was drawn, and `without` says that another one drew it.
-Assumed:  as long as those are the same nodes, nobody draws again.
+Random:   which node loses its vote when the total is even, unless LowerQuorumPriorityNodeID names one ("randomly",
+          dizdarevic.ba 2013-10). The default is the lowest node number, as technet440.rssing.com article3122 observed.
+          `Votes.lots` lists the candidates, and `without` selects another.
+Assumed:  the choice is not repeated while the candidates stay the same.
 """
 
 from __future__ import annotations
@@ -41,11 +40,11 @@ DISK = "Cluster Disk 1"
 
 
 class QuorumConfiguration(msgspec.Struct, frozen=True, kw_only=True):
-    """How a cluster was told to count.
+    """The effective quorum settings.
 
-    `witness`: the name of its disk or share. `dynamic`: votes follow the members, `dynamic_witness`: and the witness
-    has one only where it makes the total odd, `tie_breaker`: and where there is no witness to do so, one node gives up
-    its own. `without_vote`: nodes whose NodeWeight is 0. `lower_priority`: who gives up its vote first.
+    `witness`: the name of the disk or share. `dynamic`: votes follow the membership. `dynamic_witness`: the witness
+    votes only if that makes the total odd. `tie_breaker`: failing that, one node loses its vote.
+    `without_vote`: nodes whose NodeWeight is 0. `lower_priority`: the node that loses its vote first.
     """
 
     model: Model
@@ -62,9 +61,9 @@ class QuorumConfiguration(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Votes(msgspec.Struct, frozen=True):
-    """Who has a vote, as the members last agreed; `agreed` counts how often they have.
+    """A vote assignment; `agreed` is its version number.
 
-    `lots`: the nodes of which chance decided that one has none, in order; none where nothing was left to it.
+    `lots`: the candidates, in order, of which one lost its vote at random; empty if there was no such choice.
     """
 
     nodes: frozenset[str]
@@ -74,7 +73,7 @@ class Votes(msgspec.Struct, frozen=True):
 
     @property
     def held(self) -> tuple[frozenset[str], bool]:
-        """Who has one: these nodes, and perhaps the witness."""
+        """The voters: the nodes, and whether the witness votes."""
         return self.nodes, self.witness
 
     @property
@@ -86,7 +85,7 @@ class Votes(msgspec.Struct, frozen=True):
         return len(self.nodes & set(nodes)) + (self.witness and witness)
 
     def without(self, node: str) -> Votes:
-        """The same agreement, if of the nodes that drew lots this one has no vote."""
+        """Return this assignment with `node` as the candidate that loses its vote."""
         return msgspec.structs.replace(self, nodes=frozenset(self.lots) - {node})
 
     def suffice(self, nodes: Collection[str], witness: bool) -> bool:
@@ -95,23 +94,23 @@ class Votes(msgspec.Struct, frozen=True):
 
 
 def configured(quorum: QuorumConfiguration, nodes: Iterable[str]) -> Votes:
-    """The votes as they are set up: every node's that has a weight, and the witness's."""
+    """Return the static assignment: one vote for each node with a weight, and one for the witness."""
     if quorum.model is Model.DISK_ONLY:
         return Votes(frozenset(), witness=True)
     return Votes(frozenset(nodes) - set(quorum.without_vote), quorum.has_witness)
 
 
 def newest(known: Iterable[Votes]) -> Votes:
-    """What was agreed on last, of what several know: a member brings the others up to date before they count."""
+    """Return the latest assignment; nodes bring each other up to date before they count."""
     return max(known, key=lambda votes: votes.agreed)
 
 
 def adjusted(
     quorum: QuorumConfiguration, nodes: Collection[str], votes: Votes, members: Collection[str], witness: bool
 ) -> Votes:
-    """The votes that the members agree on, when they have become these; `nodes`: all there are, by their numbers.
+    """Return the assignment for the new `members`. `nodes` lists all nodes by number.
 
-    Only members that have quorum by `votes` may agree on others, one that is about to leave included.
+    Only members that have quorum under `votes`, including one that is about to leave, may reassign them.
     """
     agreed = _agreed(quorum, nodes, votes, members, witness)
     if agreed.held == votes.held and agreed.lots == votes.lots:
@@ -138,7 +137,7 @@ def _agreed(
 
 
 def _drawn(found: Votes, before: Votes) -> Votes:
-    """The first of them has no vote; among the same nodes as before, whoever had none."""
+    """Remove the first candidate's vote, or keep the earlier choice if the candidates are unchanged."""
     if found.lots == before.lots:
         return msgspec.structs.replace(found, nodes=before.nodes)
     return found.without(found.lots[0])
