@@ -1,1 +1,1 @@
-"""The judge: reads a history, and only a history, and says what became of every write, why, and what to do."""
+"""The judge: computes each write's fate, an explanation and a suggested fix from the event history alone."""

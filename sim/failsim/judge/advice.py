@@ -1,17 +1,16 @@
-r"""What the engineer should have done instead: commands that can be typed, in order, in place of the edit.
+"""Rule-based fixes: commands to run, in order, in place of a lost edit.
 
-The cure is the documented one: make the change while the resource is online, on the node that hosts it
-(KB 174070, KB 199756); a resource that was offline is brought online for it and taken offline again, which saves
-(`/wait`: nothing is left to chance). Where that would not have stood, a restart (saved twice, the change outlives a
-damaged image), or the checkpoint removed and added again (KB 912397), whatever state the resource is in.
+The documented fix is to make the change on the owner node while the resource is online (KB 174070, KB 199756). An
+offline resource is brought online for the change and taken offline again, which saves it (`/wait` avoids races). If
+that would not work, the rules try a restart (a change that is saved twice survives a damaged image), and then removing
+and re-adding the checkpoint (KB 912397), which works in any resource state.
 
-Of a key that several resources checkpoint, the change is made for one of them, so that nothing that comes later
-undoes it. What would have come later is read off the history (`failsim.judge.what_if`). Where no command would have
-helped, there is none.
+If several resources checkpoint the key, the fix uses one for which no later event reverts the change, according to
+`failsim.judge.what_if`. If no command would help, none is suggested.
 
 Never:    a checkpoint on a machine-wide key (`failsim.judge.machine_keys`), a start of a resource that is Failed, or
           commands that make an implicit delete permanent (`failsim.judge.implicit_deletes`).
-Not known: a command that was refused would no longer be, and undoes the change (but for the plainest: `_upset`).
+Limit:    with the fix, a rejected command may succeed and revert the change. `_may_be_reverted` finds the simple cases.
 """
 
 from __future__ import annotations
@@ -47,13 +46,13 @@ NO_COMMAND = "No command was found that would keep this change."
 NO_COMMAND_KNOWN = "No known fix applies to this change; no alternatives were tested."
 
 CURED = (Cause.WATCH_ENDED, Cause.OFFLINE_EDIT, Cause.WRONG_NODE, Cause.PENDING_EDIT)
-"""The causes that a better procedure cures; the others are accidents, or somebody else's doing."""
+"""The causes that a better procedure avoids. The others are accidents or come from another actor."""
 
 GONE = (Fate.LOST, Fate.STRANDED, Fate.UNKNOWN)
-"""The fates of what is gone, or will be, for all that anybody knows."""
+"""The fates of changes that are lost, will be lost, or may be."""
 
 RACE = 5_000_000
-"""What happens so soon may come before or after a change that a resource is brought online for (microseconds)."""
+"""An event within this many microseconds may race with a change for which a resource is brought online."""
 
 STATE = (
     Win32.INVALID_STATE.value,
@@ -62,18 +61,18 @@ STATE = (
     Win32.EPT_S_NOT_REGISTERED.value,
     Win32.RPC_S_SERVER_UNAVAILABLE.value,
 )
-"""What a command is refused with for the state that things are in."""
+"""The errors of commands that are rejected because of the cluster's current state."""
 
 
 class Advice(msgspec.Struct, frozen=True, kw_only=True):
-    """What should have been done instead, and what it comes to.
+    """A suggested fix and its outcome.
 
-    `commands`: to be typed in place of the one that made the write; none where none would have helped. `node`: where
-    they are to be typed; None: anywhere.
-    `fate`: what becomes of the write then, found by running again; None where nobody could: the rules alone say it.
-    `costs`: what fares worse then. `otherwise`: where no command helps, the smallest change that does, in words.
-    `extent`: in which schedules of an open scenario it holds, in words; empty where in all, or where there is one.
-    `then`: how the procedure goes on behind commands that leave a resource offline, in words; empty where none do.
+    `commands`: replace the command that made the write; empty if none would help. `node`: where to run them; None:
+    anywhere.
+    `fate`: the write's fate in a rerun with the fix; None if the fix comes from the rules alone.
+    `costs`: what the fix makes worse. `otherwise`: the smallest change that helps, in words, if no command does.
+    `extent`: the schedules in which the fix works, in words; empty if it works in all, or if there is only one.
+    `then`: how the procedure continues after commands that leave a resource offline, in words; otherwise empty.
     `fix`: the least disruptive fix in words, which is shown before the commands; empty if the commands are that fix.
     `withheld`: a report gives one recommendation for the whole procedure, and none for this write.
     `shell`: the shell that the commands are written for.
@@ -93,7 +92,7 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def caveat(self) -> str:
-        """What is to be known before the commands are typed; empty where they keep the write and leave nothing open."""
+        """A note to read before running the commands; empty if they keep the write without reservations."""
         return "; ".join(each for each in (self._how_far(), self.then) if each)
 
     def _how_far(self) -> str:
@@ -104,7 +103,7 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
         return "; ".join((*until, *([self.extent] if self.extent else []), *paid))
 
     def heading(self, fate: Fate | None) -> str:
-        """What stands above the commands, for a write of that fate (None: for writes of several)."""
+        """Return the line above the commands, for a write with this fate (None: writes with several fates)."""
         asked = "Fix: to protect the change, run this" if fate is Fate.UNPROTECTED else "Fix: run this instead"
         if self.fix:
             how = "Run this" if fate is Fate.UNPROTECTED else "If you cannot change the order, run this instead"
@@ -114,7 +113,7 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
         return f"{asked}{where} ({self.caveat}):" if self.caveat else f"{asked}{where}:"
 
     def why_none(self) -> tuple[str, ...]:
-        """How the story of a lost write ends where there is no command to type."""
+        """Return the closing sentences for a lost write that has no suggested commands."""
         if self.commands or self.withheld:
             return ()
         if self.fix:
@@ -124,7 +123,7 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
         return (*([f"The change would have been kept {self.otherwise}."] if self.otherwise else []), NO_COMMAND)
 
     def to_json(self) -> dict[str, Any]:
-        """How far the commands can be relied on, as a document."""
+        """Return the JSON object that says how reliable the commands are."""
         return {
             "tried": self.tried,
             "node": self.node,
@@ -139,7 +138,7 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class _Case(msgspec.Struct, frozen=True):
-    """What a change is made in: its writes, the resource for which it is made, and the state that things are in."""
+    """A change to fix: its writes, the resource that it is made for, and the cluster's state at that time."""
 
     reading: Reading
     writes: tuple[int, ...]
@@ -156,7 +155,7 @@ class _Case(msgspec.Struct, frozen=True):
 
     @property
     def at(self) -> int:
-        """Just before the write was made: what happened at the same instant came after it."""
+        """The time just before the write, so that simultaneous events count as later."""
         return self.first.at - 1
 
     @property
@@ -169,12 +168,12 @@ class _Case(msgspec.Struct, frozen=True):
 
     @property
     def node(self) -> str:
-        """Where the changes are made instead: on the host, or, where no cluster runs yet, where they were made."""
+        """The node for the fix: the owner node, or the original node if the cluster is not running."""
         return str(self.first.node) if _no_cluster(self) else self.host
 
     @property
     def again(self) -> str | None:
-        """The command that made so many changes that nobody types them one by one; None where there are few."""
+        """The original command, if it made too many changes to list one by one; otherwise None."""
         command = self.reading.commands[self.first.command]
         many = len(typed([self.reading.writes[write][1] for write in self.writes])) > MANY
         return self.tool.repeat(command.text) if many and command.by == events.OPERATOR else None
@@ -195,17 +194,17 @@ class _Case(msgspec.Struct, frozen=True):
 
 
 SAMPLES = 5
-"""So many losses of one kind are looked into, each by itself; if all have the same advice, so have the others."""
+"""The number of similar losses to analyze individually. If all get the same fix, the rest get it too."""
 
 Frame = tuple[tuple[str, ...], tuple[str, ...], str]
-"""What is typed before the changes and after them, and the node on which they are made."""
+"""The commands before the edits, the commands after them, and the node to edit."""
 
 
 class Rules:
-    """What the rules advise on the writes of a history: what one command did is advised as a whole, and once."""
+    """Rule-based fixes for the writes of a history. All writes of one command share one cached fix."""
 
     def __init__(self, reading: Reading, tool: Tool | None = None) -> None:
-        """`tool`: what the operator types to the cluster; by default that of its generation."""
+        """`tool`: the command syntax to use; by default that of the cluster's profile."""
         self._reading = reading
         self._tool = tool or Tool(reading.begin.profile)
         self._known: dict[tuple[Procedure, int, str], Advice] = {}
@@ -217,7 +216,7 @@ class Rules:
         return ImplicitDeletes(self._reading)
 
     def advice(self, write: int) -> Advice:
-        """Commands to type instead of the one that made the write; none where none would have helped."""
+        """Return the commands to run instead of the one that made the write; none if none would help."""
         reading = self._reading
         judged, event = judge(reading.ledger, write), reading.writes[write][1]
         if judged.fate in (*GONE, Fate.UNPROTECTED) and (fix := self.implicit_deletes.fix(write)):
@@ -246,7 +245,7 @@ class Rules:
         return found
 
     def _frame(self, write: int, resource: str, found: Advice) -> Frame | None:
-        """What stands around the changes of an advice; None where they are not typed as they are."""
+        """Return the commands around the edits of a fix; None if the fix does not contain the plain edits."""
         for node in self._reading.begin.nodes:
             edits = self._edits(write, resource, node)
             if edits and edits[0] in found.commands:
@@ -255,7 +254,7 @@ class Rules:
         return None
 
     def _framed(self, write: int, resource: str, frame: Frame | None) -> Advice | None:
-        """The advice that others of the kind have, for the changes of this write's command."""
+        """Apply the fix of similar losses to the edits of this write's command."""
         if frame is None:
             return None
         before, after, node = frame
@@ -268,7 +267,7 @@ class Rules:
         return () if None in lines or len(lines) > MANY else tuple(line for line in lines if line is not None)
 
     def _way(self, procedure: Procedure, write: int, resource: str) -> Advice:
-        """What a procedure advises on the command that made the write, for one of the resources that it matters to."""
+        """Return one procedure's fix for the write's command and one of the affected resources."""
         reading = self._reading
         place = procedure, reading.writes[write][1].command, resource
         if place not in self._known:
@@ -278,7 +277,7 @@ class Rules:
 
 
 def _through_the_cluster(reading: Reading, event: events.Write, judged: Judged, tool: Tool) -> tuple[str, ...]:
-    """A private property that reg.exe set in one copy of the cluster database, set by a global update instead."""
+    """Return the global update for a private property that reg.exe set in one node's database copy."""
     if judged.fate not in GONE or not is_local(reading.ledger, event) or event.change is not Change.SET:
         return ()
     assert event.data is not None
@@ -291,7 +290,7 @@ def _through_the_cluster(reading: Reading, event: events.Write, judged: Judged, 
 
 
 def going_on(reading: Reading, write: int, commands: Sequence[str]) -> str:
-    """What comes after commands that take a resource offline and leave it so, as it was when the write was made."""
+    """Describe how to continue after commands that leave a resource offline, as it was at the write."""
     last = {line: number for number, line in enumerate(commands)}
     stopped = [
         name
@@ -312,15 +311,15 @@ def going_on(reading: Reading, write: int, commands: Sequence[str]) -> str:
 
 
 def cured(reading: Reading) -> tuple[Cause, ...]:
-    """The causes for which there is advice: where no change is saved by itself, that it was not is no accident."""
+    """Return the causes that have a fix. Without `saves_on_change`, `unsaved` is no accident and is included."""
     return CURED if reading.begin.engine["saves_on_change"] else (*CURED, Cause.UNSAVED)
 
 
-# --- procedures: the commands, none where they would have been no use -------------------------------------------
+# --- procedures: each returns commands, or none if they would not help
 
 
 def _edit(case: _Case) -> tuple[str, ...]:
-    """The changes, where the resource is online or brought online for it."""
+    """Make the changes while the resource is online, bringing it online if necessary."""
     if _upset(case) or needs_failed(case.reading, case.resource, case.index):
         return ()
     if _no_cluster(case):
@@ -328,12 +327,12 @@ def _edit(case: _Case) -> tuple[str, ...]:
     if not case.up:
         return ()
     if _moving(case):
-        # The cluster refuses every command; but what is still online there saves when it goes offline.
+        # The cluster rejects every command, but a resource that is still online saves when it goes offline.
         return _commands(case, Instead(writes=case.writes, node=case.host, index=case.index, made=case.at))
     brought = () if case.state in COMING else _to_bring(case.reading, case.resource, case.index)
     if any(_cannot_live(case.reading, resource, case.index) for resource in brought):
-        return ()  # it would not come online: what its checkpoint brings back is what it dies of
-    # What was offline is taken offline again. Not while the disk fails: it takes the change later, from what is online.
+        return ()  # it would not come online: the restored checkpoint makes it crash
+    # Take offline what was offline, unless the disk is failing: only an online resource is saved later.
     stopped = () if case.ailing else brought[::-1]
     edits = _commands(
         case,
@@ -354,7 +353,7 @@ def _edit(case: _Case) -> tuple[str, ...]:
 
 
 def _start_and_edit(case: _Case) -> tuple[str, ...]:
-    """Where the cluster runs nowhere: it is started first, on the node of the edit."""
+    """Start the stopped cluster on the node of the edit, then make the changes."""
     node, names = case.node, case.sharing
     edits = _commands(
         case,
@@ -364,7 +363,7 @@ def _start_and_edit(case: _Case) -> tuple[str, ...]:
 
 
 def _edit_and_restart(case: _Case) -> tuple[str, ...]:
-    """The changes, and a restart: saved twice, they outlive an image that is damaged before it is saved again."""
+    """Make the changes and restart. Saved twice, they survive damage to the newest image."""
     if not case.up or case.ailing or _moving(case) or case.state != ONLINE:
         return ()
     edits = _commands(
@@ -382,7 +381,7 @@ def _edit_and_restart(case: _Case) -> tuple[str, ...]:
 
 
 def _repair(case: _Case) -> tuple[str, ...]:
-    """The checkpoint removed, the changes made, the checkpoint added again."""
+    """Remove the checkpoint, make the changes, and add the checkpoint again."""
     keys = _keys(case)
     if not keys or not case.up or case.ailing or case.state in PENDING or _upset(case):
         return ()
@@ -416,7 +415,7 @@ def _on_each_node(case: _Case, keys: Sequence[KeyPath]) -> tuple[str, ...]:
 
 
 def _retire(case: _Case) -> tuple[str, ...]:
-    """A checkpointed key that was deleted for good: it is registered no more, and deleted on every node that has it."""
+    """Unregister a checkpointed key that was deleted on purpose, and delete it on every node that has it."""
     reading = case.reading
     gone = typed([reading.writes[write][1] for write in case.writes])
     keys = [key for key in _keys(case) if any(event.key.covers(physical(key)) for event in gone)]
@@ -431,7 +430,7 @@ def _retire(case: _Case) -> tuple[str, ...]:
 
 
 def _commands(case: _Case, instead: Instead) -> tuple[str, ...]:
-    """The changes as commands; empty where `reg` has no word for one, or where they would not have stood."""
+    """Return the edits as commands; empty if one cannot be expressed, or if they would not survive."""
     made = [case.reading.writes[write][1] for write in instead.writes]
     edits = [case.again] if case.again else [case.tool.edit(event, instead.node) for event in typed(made)]
     if None in edits or not would_stand(case.reading, instead):
@@ -442,14 +441,14 @@ def _commands(case: _Case, instead: Instead) -> tuple[str, ...]:
 Procedure = Callable[[_Case], tuple[str, ...]]
 
 PROCEDURES: tuple[Procedure, ...] = (_edit, _edit_and_restart, _repair, _retire)
-"""What is tried, the plainest first."""
+"""The fixes to try, simplest first."""
 
 
-# --- what they depend on ----------------------------------------------------------------------------------------
+# --- helpers
 
 
 def _together(reading: Reading, write: int, resource: str) -> tuple[int, ...]:
-    """The writes of the write's command, but for those that other resources alone checkpoint: one advice for all."""
+    """Return the writes of the same command, except those that only other resources checkpoint."""
     found = []
     for each in reading.made[reading.writes[write][1].command]:
         covering = reading.ledger.covering(reading.writes[each][1])
@@ -459,7 +458,7 @@ def _together(reading: Reading, write: int, resource: str) -> tuple[int, ...]:
 
 
 def _to_bring(reading: Reading, resource: str, index: int) -> tuple[str, ...]:
-    """What the cluster brings online with a resource: what it depends on and is offline, and the resource itself."""
+    """Return the resources that start with this one: its offline dependencies, then itself."""
     found: list[str] = []
     for need in reading.resources[resource].depends_on:
         if reading.state_at(need, index) not in COMING:
@@ -473,7 +472,7 @@ def needs_failed(reading: Reading, resource: str, index: int) -> bool:
 
 
 def _keys(case: _Case) -> list[KeyPath]:
-    """The resource's checkpoints that the changes are in."""
+    """Return the resource's checkpointed keys that cover the changes."""
     made = [case.reading.writes[write][1] for write in case.writes]
     return [
         span.key
@@ -485,7 +484,7 @@ def _keys(case: _Case) -> list[KeyPath]:
 
 
 def _settled(case: _Case) -> int:
-    """When the resource has got to where it was going: nobody comes in between."""
+    """Return when the resource finishes its transition, assuming that nothing intervenes."""
     reached = next(
         at
         for at, event in postponed(case.reading, case.index)
@@ -496,7 +495,7 @@ def _settled(case: _Case) -> int:
 
 
 def _saved(case: _Case) -> int | None:
-    """When the quorum disk has taken the change: at once, or at the first try after it can; None where it never can."""
+    """Return when the change is saved: at once, at the first retry after the disk recovers, or never (None)."""
     if not case.ailing:
         return case.at
     reading = case.reading
@@ -507,7 +506,7 @@ def _saved(case: _Case) -> int | None:
 
 
 def _cannot_live(reading: Reading, resource: str, index: int) -> bool:
-    """Whether the resource's process has died of its registry the last time that it ran."""
+    """Return whether registry data crashed the resource's process the last time it ran."""
     for event in reversed(reading.history[:index]):
         if isinstance(event, events.ProcessStarted | events.ProcessEnded) and event.resource == resource:
             return isinstance(event, events.ProcessEnded) and event.misfit is not None
@@ -515,9 +514,9 @@ def _cannot_live(reading: Reading, resource: str, index: int) -> bool:
 
 
 def _moving(case: _Case) -> bool:
-    """Whether the group was on its way to another node: then the cluster refuses every command for it.
+    """Return whether the group was moving to another node, in which case the cluster rejects every command for it.
 
-    Told from its arrival: a later change of owner whose cause lies before. (Its resources may all be offline.)
+    Its resources may all be offline, so this looks for a later owner change with an earlier cause.
     """
     group = case.reading.resources[case.resource].group
     asked = case.reading.history[case.index].id
@@ -528,7 +527,7 @@ def _moving(case: _Case) -> bool:
 
 
 def _no_cluster(case: _Case) -> bool:
-    """Whether the cluster service runs nowhere, and can be started: from the first node, where commands are typed."""
+    """Return whether the Cluster service is down everywhere and the first node, which runs commands, is on."""
     begin, history = case.reading.begin, case.reading.history
     if not all(case.reading.nodes[node].at(case.index) == "Down" for node in begin.nodes):
         return False
@@ -539,10 +538,10 @@ def _no_cluster(case: _Case) -> bool:
 
 
 def _upset(case: _Case) -> bool:
-    """Whether something may undo the change whose place in time nobody can know from the history.
+    """Return whether an event whose timing the history cannot tell may revert the change.
 
-    Another resource on the same key that comes online while the change is being made, or is brought online later by a
-    command that was refused for the state that things were in; or a checkpoint that one removes, once the cluster runs.
+    Examples: another resource on the same key comes online during the change, or a command that was rejected because of
+    the cluster's state would now start that resource, or remove a checkpoint once the cluster runs.
     """
     others = [f" {name.lower()} " for name in case.sharing[1:]]
     start = _no_cluster(case)
@@ -560,13 +559,13 @@ def _upset(case: _Case) -> bool:
 
 
 def _spread(reading: Reading, event: events.Write, tool: Tool) -> Advice:
-    """An unprotected value: its key becomes a checkpoint, or the same is typed on the nodes that lack it.
+    """Return the fix for an unprotected value: checkpoint its key, or repeat the edit on the nodes that lack it.
 
-    Of a product that no node has anything of, nobody knows whose it is.
+    The key of a product that exists on no node is not attributed to any resource.
     """
     begin = reading.begin
     if any(meant(tree, event.key) is not None for tree in begin.registry.values()):
-        return Advice()  # the key of a slip, which nobody wants to have anywhere
+        return Advice()  # a misspelled key should not be copied anywhere
     local = _belongs_to_the_node(reading, event)
     nobodys = local or event.change is Change.DELETE or unheard_of(begin, event.key) is not None
     resource = None if nobodys else _nearest(reading, event.key)
@@ -596,7 +595,7 @@ def _belongs_to_the_node(reading: Reading, event: events.Write) -> bool:
 
 
 def _nearest(reading: Reading, key: KeyPath) -> str | None:
-    """The resource that a key belongs to: that of its service, or the only one that can have checkpoints of use."""
+    """Return the resource that owns a key: that of its service, or the only one with useful checkpoints."""
     service = service_of(reading.ledger, key)
     if service is not None:
         return service

@@ -1,10 +1,10 @@
-"""Anomalies of a run as a whole: what went wrong, whoever's write it was.
+"""Anomalies: problems of a run as a whole, independent of any single write's fate.
 
 `stale-read`   a process started on a node that lacked the newest write of a value that its checkpoints cover.
-`torn-save`    an image that was restored, or stands at the end, holds part of one step's writes. A torn image
-               that a later save made whole, before anybody read it, harmed nobody and is not reported.
-`resurrected`  a restore or a power loss brought back what a write had deleted.
-`diverged`     a value that a write touched, covered by nothing, differs between the possible owners at the end.
+`torn-save`    a restored or final image contains only part of one step's writes. A torn image that a later save
+               completed before any restore is harmless and is not reported.
+`resurrected`  a restore or a power loss brought back something that a write had deleted.
+`diverged`     a written value that no checkpoint covers differs between the possible owners at the end.
 """
 
 from __future__ import annotations
@@ -26,14 +26,14 @@ if TYPE_CHECKING:
     from failsim.judge.monitor import Monitor
 
 Image = tuple[str, KeyPath, int]
-"""A checkpoint's resource and key, and the version that it had."""
+"""A checkpoint's resource, key and version."""
 
 Group = tuple[int, str | None, str | None]
-"""Writes that belong together: those of a step on a node, by its number; of a script, those of one label there."""
+"""Identifies related writes by step number, label (within a script) and node."""
 
 
 class Anomaly(msgspec.Struct, frozen=True):
-    """One anomaly; `at` in microseconds, `node` None where it is no node's."""
+    """One anomaly. `at` is in microseconds; `node` is None if no single node is affected."""
 
     kind: AnomalyKind
     at: int
@@ -42,11 +42,13 @@ class Anomaly(msgspec.Struct, frozen=True):
 
 
 class Amiss(msgspec.Struct):
-    """What a monitor remembers for the sake of anomalies.
+    """The state that a monitor keeps to detect anomalies.
 
-    `found`: those that are certain by now. `latest`: the newest write of each value, `missed` those that a process has
-    missed already: a later start without them is no news. `groups`: the writes that belong together. `saves`: the save
-    of each image, `used`: when it was first restored. `replaced`: the event that first replaced a write, anywhere.
+    `found`: confirmed anomalies. `latest`: the newest write of each value. `missed`: writes that a process already
+    started
+    without; they are reported once. `groups`: related writes. `saves`: the save of each image. `used`: when each save
+    was
+    first restored. `replaced`: the event that first replaced a write, on any node.
     """
 
     found: tuple[Anomaly, ...] = ()
@@ -58,15 +60,14 @@ class Amiss(msgspec.Struct):
     replaced: dict[int, int] = {}
 
     def copy(self) -> Amiss:
-        """The same, independent from here on."""
         found, *others = msgspec.structs.astuple(self)
         return Amiss(found, *[each.copy() for each in others])
 
     def written(self, monitor: Monitor, event: events.Write) -> None:
-        """A write, and those that it replaced."""
+        """Record a write and the writes that it replaced."""
         for write in event.replaced:
             self.replaced.setdefault(write, event.id)
-            # A value ends the absence of the keys above it: their deletion is news to nobody any more.
+            # Setting a value re-creates its parent keys, so their deletion is no longer the latest change.
             old = monitor.courses[write].event
             at = cell(old.key, old.value)
             if self.latest.get(at) == write:
@@ -77,11 +78,11 @@ class Amiss(msgspec.Struct):
             self.groups[group] = (*self.groups.get(group, ()), event.write)
 
     def saved(self, event: events.Saved) -> None:
-        """An image that may be restored."""
+        """Record an image that may be restored."""
         self.saves[event.resource, event.key, event.version] = event
 
     def undone(self, monitor: Monitor, event: events.Restored | events.HiveReverted) -> None:
-        """What a restore or a power loss brought back."""
+        """Record the deleted items that a restore or a power loss brought back."""
         back = [monitor.courses[write].event for write in event.undone]
         back = [each for each in back if each.change is Change.DELETE]
         if back:
@@ -93,7 +94,7 @@ class Amiss(msgspec.Struct):
                 self.used.setdefault(save.id, (event.at, save))
 
     def started(self, monitor: Monitor, event: events.ProcessStarted) -> None:
-        """The writes that are the newest of their value, and that the process does not find on its node."""
+        """Record a stale read if the starting process's node lacks the newest write of a value."""
         assert event.node is not None
         roots = [
             listing.physical.folded
@@ -117,7 +118,6 @@ class Amiss(msgspec.Struct):
 
 
 def group_of(monitor: Monitor, write: int) -> Group:
-    """What the write belongs to."""
     event = monitor.courses[write].event
     command = monitor.commands[event.command]
     return command.step, command.label, event.node
@@ -129,12 +129,12 @@ def _finds(monitor: Monitor, node: str, made: events.Write) -> bool:
 
 
 def anomalies(monitor: Monitor, ended_at: int) -> tuple[Anomaly, ...]:
-    """Every anomaly of a run that ended then, in order of time."""
+    """Return every anomaly of a run that ended at `ended_at`, in time order."""
     return tuple(sorted(unordered(monitor, ended_at), key=lambda each: (each.at, each.kind, each.detail)))
 
 
 def unordered(monitor: Monitor, ended_at: int) -> list[Anomaly]:
-    """The same without a look at their times, which may be undecided."""
+    """Return the anomalies without comparing their times, which may be symbolic."""
     return [*monitor.amiss.found, *_torn(monitor, ended_at), *_diverged(monitor, ended_at)]
 
 
@@ -154,7 +154,7 @@ def _torn(monitor: Monitor, ended_at: int) -> Iterator[Anomaly]:
 
 
 def torn(monitor: Monitor, save: events.Saved) -> Iterator[tuple[int, list[int]]]:
-    """The steps of which an image holds a part, and their writes that it lacks: none that was replaced by then."""
+    """Yield each step that the image contains in part, with the missing writes that were not yet replaced."""
     amiss, root, saved = monitor.amiss, physical(save.key), frozenset(save.writes)
     for group in dict.fromkeys(group_of(monitor, write) for write in save.writes):
         writes = amiss.groups[group]

@@ -1,6 +1,6 @@
-"""What an operator types to the cluster, in the tool of its generation: cluster.exe, or the FailoverClusters cmdlets.
+"""Renders cluster actions as cluster.exe commands or FailoverClusters cmdlets, depending on the profile.
 
-Holds:    each waits until what it asks for is done, so that the next line finds it so.
+Holds:    each command waits for its result, so the next line can rely on it.
 Source:   facts 118-120 (cluster.exe, its /wait), 123-124 (the cmdlets, from 2008 R2 on, which wait by themselves).
 """
 
@@ -24,14 +24,15 @@ _SPECIAL = {
     TargetShell.POWERSHELL: re.compile(r"""[$`\u201c-\u201e]|^[^"]*['(){},;&\u2018-\u201b](?!1$)"""),
     TargetShell.BATCH: re.compile(r'%|^[^"]*[()^]'),
 }
-"""What a shell would not pass on as it is: the first kind even in double quotes, the second outside of them."""
+"""Text that a shell would interpret: the first alternative even in double quotes, the second outside them."""
 
 
 class Tool(msgspec.Struct, frozen=True):
-    """Writes the lines of one block, all for the same `shell`. `profile` is the generation's name, as in a history.
+    """Writes a block of commands for one `shell`. `profile` is the profile's name, as in a history.
 
-    `batch`: they go into a batch file, which replaces the text in `expanded`. `powershell`: they go into a PowerShell
-    script. Otherwise they are typed at a prompt: PowerShell's where there are cmdlets, or else that of cmd.exe.
+    `batch`: the lines go into a batch file, which expands the text in `expanded`. `powershell`: they go into a
+    PowerShell
+    script. Otherwise they are typed at a prompt: PowerShell's if the profile has cmdlets, or else that of cmd.exe.
     """
 
     profile: str
@@ -41,7 +42,7 @@ class Tool(msgspec.Struct, frozen=True):
 
     @staticmethod
     def of(text: str, profile: str, *, batch: bool = False, powershell: bool = False) -> Tool:
-        """The one that a procedure uses already, or else that of the cluster's generation."""
+        """Return the syntax that a procedure already uses, or else that of the cluster's profile."""
         used = "nt4" if _CLUSTER_EXE.search(text) else "wsfc" if _CMDLETS.search(text) else profile
         return Tool(used, batch, powershell, expanded_in(text) if batch else ())
 
@@ -90,7 +91,7 @@ class Tool(msgspec.Struct, frozen=True):
         return self._line(("cluster node", Quoted(node, optional=True), "/start /wait"), "Start-ClusterNode", Name=node)
 
     def stop(self, node: str) -> str:
-        """Stop it, the graceful way: what it owns moves first, and the cluster database is saved."""
+        """Stop the Cluster service gracefully: the node's groups move first, and the database is saved."""
         return self._line(("cluster node", Quoted(node, optional=True), "/stop /wait"), "Stop-ClusterNode", Name=node)
 
     def add(self, resource: str, key: KeyPath) -> str:
@@ -100,7 +101,7 @@ class Tool(msgspec.Struct, frozen=True):
         return self._line(words, "Add-ClusterCheckpoint", ResourceName=resource, RegistryCheckpoint=name)
 
     def remove(self, resource: str, key: KeyPath, *, asks: bool = True) -> str:
-        """Register it no more; `asks`: somebody is there who can say yes."""
+        """Remove a checkpoint. `asks`: an operator is present to confirm."""
         name = _relative(key)
         words = "cluster resource", Quoted(resource), Quoted(name, "/removecheckpoints:")
         does = "Remove-ClusterCheckpoint" if asks else "Remove-ClusterCheckpoint -Force"
@@ -131,5 +132,5 @@ TOOLS = (
 
 
 def _relative(key: KeyPath) -> str:
-    """A key as these tools take it, below HKEY_LOCAL_MACHINE, by the names that people use."""
+    """Return a key as these tools expect it: relative to HKEY_LOCAL_MACHINE, in its usual spelling."""
     return as_typed(key).removeprefix("HKLM\\")

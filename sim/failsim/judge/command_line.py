@@ -15,7 +15,7 @@ PLAIN = re.compile(r"\w[\w.-]*", re.ASCII)
 _NUMBER = re.compile(
     r"(?!(?:0|[1-9]\d{0,19})\Z)(?:0x[\da-f]+|0b[01]+|\d+\.?\d*(?:e-?\d+)?)u?[dlnsy]?(?:[kmgtp]b)?", re.IGNORECASE
 )
-"""What PowerShell reads as a number that prints differently, such as `7d` or `010` (about_Numeric_Literals)."""
+"""Text that PowerShell parses as a number and prints differently, such as `7d` or `010` (about_Numeric_Literals)."""
 
 
 class Quoted(NamedTuple):
@@ -67,7 +67,7 @@ class LineWriter(msgspec.Struct, frozen=True):
 
 
 def expanded_in(batch_file: str) -> tuple[str, ...]:
-    """What a batch file may replace in a line that is added to it: delayed variables and those of its loops."""
+    """Return the text that a batch file may expand in an added line: delayed variables and loop variables."""
     letters = re.findall(r"%(%\S)\s+in\s*\(", batch_file, re.IGNORECASE)
     if letters and re.search(r"tokens=", batch_file, re.IGNORECASE):
         letters = ["%"]  # each token takes a further letter

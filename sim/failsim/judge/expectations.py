@@ -1,4 +1,4 @@
-"""Whether a run is as its scenario expects: one line for each expectation that does not hold."""
+"""Checks a run against its scenario's `expect:` section and lists each unmet expectation."""
 
 from __future__ import annotations
 
@@ -126,7 +126,7 @@ def _failed(command: Command, error: ErrorCode) -> str:
 
 
 def _no_write(monitor: Monitor, label: str) -> str:
-    """Why a step made no write, as far as its commands say."""
+    """Explain from its commands why a step made no write."""
     for number, command in monitor.commands.items():
         if command.label == label and number in monitor.refused:
             return _failed(command, monitor.refused[number])

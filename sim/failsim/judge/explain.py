@@ -1,7 +1,6 @@
-"""The story of a write: the shortest chain of events from it to its undoing, one plain sentence each.
+"""Explains a write's fate as the shortest chain of events from the write to its loss, one sentence per event.
 
-Its course has the events (`failsim.judge.write_record`); here each is told. One that cannot be told is a bug, so there is no
-default.
+The events come from `failsim.judge.write_record`. There is no fallback: an event without a sentence is a bug.
 """
 
 from __future__ import annotations
@@ -23,19 +22,19 @@ from failsim.registry import as_typed, physical
 
 
 def of_misfit(found: events.Misfit) -> str:
-    """What in its registry a process could not live with."""
+    """Describe the registry value that crashed a process."""
     name = found.value or "(default)"
     there = f"{name} is missing" if found.found is None else f"{name} = {found.found.show()}"
     return f"{there} (must be {_wanted(found)})"
 
 
 def _wanted(found: events.Misfit) -> str:
-    """What would have fitted. The history writes texts with doubled backslashes; people do not."""
+    """Return the required value, without the doubled backslashes that the history uses."""
     return found.wanted.replace("\\\\", "\\")
 
 
 def why(reading: Reading, write: int, judged: Judged) -> tuple[str, ...]:
-    """The story in sentences, in time order; what would have helped is not part of it."""
+    """Return the explanation as sentences in time order, without the fix."""
     monitor = reading.ledger
     course = monitor.courses[write]
     event = course.event
@@ -125,7 +124,7 @@ def _everywhere(monitor: Monitor, event: events.Write) -> str:
 
 
 def _deaths(reading: Reading, event: events.Write) -> list[str]:
-    """Who died of the value: how often, from when to when, and on which nodes."""
+    """Describe the crashes that the value caused: how many, when, and on which nodes."""
     if event.value is None:
         return []
     deaths: dict[str, list[events.ProcessEnded]] = {}
@@ -146,7 +145,7 @@ def _died(resource: str, deaths: list[events.ProcessEnded]) -> str:
 
 
 def _lost(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
-    """What came between a write and its undoing."""
+    """Describe the events between a write and its loss."""
     resource = judged.resource
     assert resource is not None
     yield _circumstance(reading, course, resource)
@@ -181,7 +180,7 @@ def _partly_held(course: Course, judged: Judged) -> Iterator[str]:
 
 
 def _unknown(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
-    """What nobody has read, and what tells it."""
+    """Explain that the checkpoint's contents are unknown, and how to find them out."""
     resource = judged.resource
     assert resource is not None
     yield _circumstance(reading, course, resource)
@@ -193,7 +192,7 @@ def _unknown(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
 
 
 def _kept_aside(reading: Reading, event: events.Write, undoing: events.Event) -> Iterator[str]:
-    """Where a policy has kept what was undone, and how it comes back."""
+    """Describe where a policy backed up the reverted change, and how to recover it."""
     kept = reading.aside.get(event.write)
     if isinstance(undoing, events.Restored) and kept is not None and kept.node == undoing.node:
         host = f"on the node where {undoing.resource} is online"
@@ -201,7 +200,7 @@ def _kept_aside(reading: Reading, event: events.Write, undoing: events.Event) ->
 
 
 def _circumstance(reading: Reading, course: Course, resource: str) -> str:
-    """What the resource was doing when the write was made."""
+    """Describe the resource's state at the time of the write."""
     (state, host), event = course.situation(resource), course.event
     if state == ONLINE and host == event.node and not reading.begin.engine["saves_on_change"]:
         return f"{resource} was online, but this cluster does not save changes as they happen (saves_on_change: false)."
@@ -228,7 +227,7 @@ def _circumstance(reading: Reading, course: Course, resource: str) -> str:
 
 
 def _accident(reading: Reading, course: Course, resource: str, cause: Cause | None) -> Iterator[str]:
-    """What came between, where the cause is more than where and when the write was made."""
+    """Describe the intervening event, if the place and time of the write do not explain the loss."""
     match cause:
         case Cause.UNSAVED:
             gone = course.outrun.get(resource)
@@ -261,13 +260,13 @@ def _accident(reading: Reading, course: Course, resource: str, cause: Cause | No
 
 
 def _saved_over(course: Course) -> bool:
-    """Whether a node that could not restore the image that held it has then saved what it had itself."""
+    """Return whether a node failed to restore the image with the write, and then saved its own data over it."""
     failed, save = course.unrestored, course.displaced
     return failed is not None and save is not None and (save.node, save.id > failed.id) == (failed.node, True)
 
 
 def _not_restored(course: Course, resource: str) -> Iterator[str]:
-    """A restore that failed, and what came of it."""
+    """Describe a failed restore and its consequence."""
     failed = course.unrestored
     assert failed is not None
     error = f"{failed.error.name} ({failed.error.number}), event 1024"

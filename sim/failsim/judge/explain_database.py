@@ -1,4 +1,4 @@
-"""The story of a write to the cluster database that is not kept: from its update to what put another copy over it."""
+"""Explains why a write to the cluster database is not kept."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from failsim.judge.write_record import QUORUM, Course
 
 
 def lost(monitor: Monitor, course: Course, judged: Judged) -> Iterator[str]:
-    """What came between the write and what became of it."""
+    """Describe the events between the write and its outcome."""
     node = course.event.node
     yield _reach(monitor, course.event)
     yield from _accident(course, judged.cause)
@@ -30,7 +30,7 @@ def lost(monitor: Monitor, course: Course, judged: Judged) -> Iterator[str]:
 
 
 def _reach(monitor: Monitor, event: events.Write) -> str:
-    """Whose copies it was made in, and whether the quorum disk heard of it."""
+    """Describe which database copies received the write, and whether the quorum log recorded it."""
     if is_local(monitor, event):
         return f"Editing the registry changed the cluster database only on {event.node}, not on the other nodes."
     nodes = " and ".join(event.nodes or (str(event.node),))
@@ -40,7 +40,7 @@ def _reach(monitor: Monitor, event: events.Write) -> str:
 
 
 def _accident(course: Course, cause: Cause | None) -> Iterator[str]:
-    """What came between."""
+    """Describe the intervening event, if any."""
     match cause:
         case Cause.UNSAVED if QUORUM in course.outrun:
             down = course.outrun[QUORUM]

@@ -1,7 +1,7 @@
-"""The fate of a write, and its cause: the rules of sim/docs/reference/fates.md in their order.
+"""Decides a write's fate and cause by the rules of sim/docs/reference/fates.md, in their order.
 
-Two questions decide: where does the write stand (the ledger knows), and what happened to it first where it did not stay
-(its course says). A fate is exactly one; `lost`, `stranded` and `unknown` have a cause.
+The inputs are the write's current locations (from the ledger) and the first event that removed it (from its record).
+Every write has exactly one fate; `lost`, `stranded` and `unknown` also have a cause.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from failsim.judge.write_record import ONLINE, PENDING, Content, Course, content
 
 
 def judge(monitor: Monitor, write: int) -> Judged:
-    """The fate of one write, if the run ends here."""
+    """Return the fate of one write, assuming that the run ends here."""
     course = monitor.courses[write]
     event = course.event
     assert event.node is not None
@@ -85,9 +85,9 @@ def _partly_held(monitor: Monitor, course: Course, holder: str, others: list[Che
 
 
 def deciding(course: Course, covering: list[Checkpoint]) -> str:
-    """The resource by which a write is judged where several cover it.
+    """Return the resource that decides a write's fate when several cover it.
 
-    The one that was Online on the write's node, else one in transition there, else the first.
+    Prefer one that was Online on the write's node, then one in transition there, then the first.
     """
     return min(dict.fromkeys(name for name, _ in covering), key=course.distance)
 
@@ -112,9 +112,9 @@ def _agrees(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkp
 
 
 def holds(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkpoint) -> bool:
-    """Whether this checkpoint holds the write, and so does the registry of its resource's host if it is online.
+    """Return whether this checkpoint contains the write, as does the owner node's registry if the resource is online.
 
-    By the monitor's own ledger, or by that of what might have been.
+    `ledger` is the monitor itself or a what-if ledger.
     """
     image = ledger.newest.get(place)
     if image is None:
@@ -134,7 +134,7 @@ def holds(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkpoi
 
 
 def _may_hold(monitor: Monitor, event: events.Write, place: Checkpoint) -> bool:
-    """Whether the checkpoint holds equal data if it holds what is assumed, which nobody has read."""
+    """Return whether the checkpoint's assumed (not collected) contents have the same data."""
     image = monitor.newest.get(place)
     return image is not None and not image.is_known(cell(event.key, event.value)) and has_data(image, place[1], event)
 
@@ -146,7 +146,7 @@ def _hosts(monitor: Monitor, resource: str, node: str) -> bool:
 
 
 class Case(msgspec.Struct, frozen=True):
-    """A write that is lost or stranded, and the resource by which it is judged."""
+    """A lost or stranded write, and the resource that decides its fate."""
 
     monitor: Monitor
     course: Course
@@ -154,7 +154,7 @@ class Case(msgspec.Struct, frozen=True):
 
     @property
     def here(self) -> int:
-        """How far the resource was on the node of the write: 0 online, 1 in transition, 2 neither."""
+        """The resource's state on the write's node: 0 online, 1 in transition, 2 neither."""
         return self.course.distance(self.resource)
 
     @property
@@ -165,7 +165,7 @@ class Case(msgspec.Struct, frozen=True):
 
     @property
     def unrestored(self) -> bool:
-        """Whether the image held it, and could not be restored where the resource is now."""
+        """Whether the image contained the write but could not be restored on the current owner node."""
         failed = self.course.unrestored
         if failed is None or self.monitor.unrestored.get((failed.resource, failed.key)) is not failed:
             return False
@@ -173,19 +173,19 @@ class Case(msgspec.Struct, frozen=True):
 
     @property
     def overruled(self) -> bool:
-        """Whether another resource than those that had saved it restored its own image."""
+        """Whether the write was saved, but a different resource restored its own image over it."""
         undone, savers = self.course.undone, self.course.savers
         return bool(savers) and isinstance(undone, events.Restored) and undone.resource not in savers
 
     @property
     def unflushed(self) -> bool:
-        """Whether a power loss took it, and no checkpoint had it."""
+        """Whether a power loss removed the write before any checkpoint had it."""
         undone = self.course.undone
         return isinstance(undone, events.HiveReverted) and undone.to == "flush" and not self.course.savers
 
 
 class Reason(msgspec.Struct, frozen=True):
-    """A cause, when it is the one (as the documentation has it, after 'the write was made'), and how that is found."""
+    """A cause, its description in the documentation, and the predicate that detects it."""
 
     cause: Cause
     when: str
@@ -258,7 +258,7 @@ REASONS = (
         lambda case: True,
     ),
 )
-"""Why a write is lost or stranded, in the order in which it is tried: the first that fits is the cause."""
+"""The causes of a lost or stranded write. The first rule that matches applies."""
 
 
 def cause_of(monitor: Monitor, course: Course, resource: str) -> Cause:

@@ -1,14 +1,13 @@
-r"""The fate of a write below `HKLM\Cluster`: for it the cluster database is the checkpoint.
+r"""Decides the fate of a write below `HKLM\Cluster`, for which the cluster database acts as the checkpoint.
 
-The database in force is the copies of the members. Where nobody is one, it is what the quorum disk would give whoever
-forms the cluster, or, where it gives nothing, the copy of every node, since any of them may form it; where votes are
-counted, the newest copy. A write is kept where all of that has it, and pending where only the copy in which it was made
-has it, and its node is a member.
+The effective database consists of the members' copies. Without members, it is the copy on the quorum disk or, failing
+that, every node's copy, since any node may form the cluster; with vote-based quorum it is the newest copy. A write is
+kept if all effective copies have it, and pending if only the original copy has it and that node is a member.
 
-Saved is what the quorum disk has, by its log or by a checkpoint: a write that never was, and whose node went down, is
-`unsaved`; one that was, and is not any more, is `checkpoint-damaged` or `checkpoint-rolled-back`. An edit by reg.exe in
-the hive of one node is `wrong-node`, unless that node owned the quorum disk and so was to take the next checkpoint
-(assumed: the documents only say never to do it).
+A write is saved once the quorum disk has it, in the log or in a checkpoint. It is `unsaved` if its node went down
+first, and `checkpoint-damaged` or `checkpoint-rolled-back` if it was saved and then disappeared. A reg.exe edit of one
+node's hive is `wrong-node`, unless that node owned the quorum disk and so would take the next checkpoint (assumed:
+the documentation only says never to do this).
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ UP = ("Up", "Paused")
 
 
 def of_database(monitor: Monitor, course: Course) -> Judged:
-    """The fate of one write that was not refused outright."""
+    """Return the fate of a database write that was not rejected outright."""
     event = course.event
     node = event.node
     assert node is not None
@@ -47,18 +46,17 @@ def of_database(monitor: Monitor, course: Course) -> Judged:
 
 
 def in_force(monitor: Monitor) -> list[Place]:
-    """The copies that make up the database in force now."""
     members = [monitor.copies[node] for node in monitor.begin.nodes if monitor.members[node] in UP]
     if members:
         return members
-    if monitor.begin.profile == "wsfc":  # the newest copy counts (fact 30): that of who went last
+    if monitor.begin.profile == "wsfc":  # the newest copy counts (fact 30): that of the last node to go down
         assert monitor.last_down is not None, "nobody is up, and nobody went down"
         return [monitor.copies[monitor.last_down]]
     return list(monitor.copies.values()) if monitor.quorum is None else [monitor.quorum]
 
 
 def _has(monitor: Monitor, event: events.Write, place: Place) -> bool:
-    """Whether the write stands there, or stands where it was made and equal data does there."""
+    """Return whether `place` has the write, or has equal data while the write is still in its original copy."""
     assert event.node is not None
     at = cell(event.key, event.value)
     if event.write in place.standing.get(at, ()):
@@ -68,7 +66,7 @@ def _has(monitor: Monitor, event: events.Write, place: Place) -> bool:
 
 
 def is_local(monitor: Monitor, event: events.Write) -> bool:
-    """Whether the write was made in the hive of one node, by a tool that tells nobody."""
+    """Return whether reg.exe made the write in one node's hive, bypassing the global update."""
     command = monitor.commands[event.command]
     return event.nodes == (event.node,) and command.by == events.OPERATOR and command.text.lower().startswith("reg ")
 

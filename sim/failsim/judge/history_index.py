@@ -1,8 +1,8 @@
-"""A history in the order of questions that stories, advice and reports ask of it: what was when.
+"""An index of a history that answers "what was the state at this event?" for explanations, fixes and reports.
 
-The verdict itself needs none of this (`failsim.judge.monitor`).
+Deciding a fate does not need it (see `failsim.judge.monitor`).
 
-Units: indices are positions in the sequence of events, which order them even within an instant.
+Units: indices are positions in the event sequence, so they also order simultaneous events.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ COMING = (ONLINE, "OnlinePending")
 
 
 class Span(msgspec.Struct, frozen=True):
-    """A checkpoint's time in the resource's list: event indices [first, last), `last` None: to the end."""
+    """The period in which a checkpoint is registered: event indices [first, last); `last` None: to the end."""
 
     resource: str
     key: KeyPath
@@ -42,7 +42,7 @@ class Span(msgspec.Struct, frozen=True):
 
 
 class Track:
-    """Something that changes: its values and the event indices at which it took them."""
+    """A value that changes over time, with the event index of each change."""
 
     __slots__ = ("_at", "values")
 
@@ -59,7 +59,7 @@ class Track:
         return self.values[bisect_right(self._at, index) - 1]
 
     def changes(self, after: int) -> list[tuple[int, object]]:
-        """The values it took later than that, and when."""
+        """Return the (index, value) pairs of the changes after this index."""
         first = bisect_right(self._at, after)
         return list(zip(self._at[first:], self.values[first:], strict=True))
 
@@ -69,7 +69,7 @@ class Track:
 
 
 class Reading:
-    """What was when in a history that a monitor has seen to its end."""
+    """An index of a complete history that a monitor has processed."""
 
     def __init__(self, history: Sequence[AnyEvent], monitor: Monitor) -> None:
         begin = monitor.begin
@@ -136,7 +136,7 @@ class Reading:
                 pass
 
     def _look_at_disk(self, index: int, event: events.Fault) -> None:
-        """Which faults keep the quorum disk from being written: it is gone, or refuses."""
+        """Track the faults that prevent writes to the quorum disk."""
         ailing = self.disk.last
         assert isinstance(ailing, frozenset)
         if event.fault == "quorum-online":

@@ -1,4 +1,4 @@
-"""The judge's word on one write: its fate, its cause, and whose checkpoint decided."""
+"""The judgment of one write: its fate, its cause, and the resource whose checkpoint decided."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from failsim.history.fates import Cause, Fate
 
 
 class Judged(msgspec.Struct, frozen=True):
-    """What became of a write. `resource`: the one whose checkpoint decided, None where none covered it.
+    """The outcome of a write. `resource`: the one whose checkpoint decided; None if none covered the write.
 
     `masked`, in a procedure only: the write is superseded, and would not have been kept otherwise.
     `held_by`: a resource whose checkpoint has the write, although that of `resource` does not.

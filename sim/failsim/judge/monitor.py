@@ -1,16 +1,16 @@
-"""The judge, event by event: a ledger that also says what has become of every write so far.
+"""The online monitor: a ledger that also tracks the outcome of every write, event by event.
 
     monitor = Monitor(begin)        # the history's first event
-    event = monitor.take(event)     # every later one, in order; answered with what only a ledger can fill in
+    event = monitor.take(event)     # each later event, in order; returns it with the ledger's fields filled in
     judge(monitor, write)           # at any time, as if the run ended here (`failsim.judge.fate`)
-    monitor.copy()                  # goes on by itself
-    key(monitor)                    # equal for two that will judge alike (`failsim.judge.state_key`)
+    monitor.copy()                  # an independent copy
+    state_key(monitor)              # equal for monitors that will judge alike (`failsim.judge.state_key`)
 
-Whoever makes a run gives it this for a ledger (`Run(..., ledger=Monitor)`), and reads nothing twice: the monitor is
-`run.world.recorder.ledger`, and is copied with the run. A history from elsewhere is read by `watched`.
+Passing it as a run's ledger (`ledger=Monitor`) avoids a second pass: it is then `run.world.recorder.ledger`, and is
+copied with the run. For an existing history, use `monitor_history`.
 
-Holds:    the times of events are never looked at, so that they may be undecided.
-          No event is kept but those that a story tells of (`failsim.judge.write_record`).
+Holds:    event times are never read, so they may be symbolic.
+          Only events that an explanation mentions are kept (`failsim.judge.write_record`).
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ Checkpoint = tuple[str, KeyPath]
 
 
 class Listing(msgspec.Struct, frozen=True):
-    """A checkpoint that is or was in its resource's list. `left`: the event that took it out, None while it is in."""
+    """A checkpoint that is or was registered. `left`: the event that removed it, or None."""
 
     physical: KeyPath
     left: int | None = None
@@ -56,10 +56,11 @@ class Listing(msgspec.Struct, frozen=True):
 
 
 class Monitor(Ledger):
-    """What stands where, and what became of every write. `lists_more`: a checkpoint is not of those it began with.
+    """A ledger that also records each write's outcome. `lists_more`: a checkpoint that was not there at the start was
+    added.
 
-    `secured`, in a procedure only: for each edit, the resources that have secured it (see `Course`), each with the node
-    on which the edit was made. `replaces`: for a write, those that would stand in its place without it.
+    `secured`, in a procedure only: for each edit, the resources that have secured it (see `WriteRecord`), each with the
+    node of the edit. `replaces`: for each write, the writes that would still be in effect without it.
     """
 
     def __init__(self, begin: events.Begin) -> None:
@@ -92,14 +93,13 @@ class Monitor(Ledger):
         self._covering: dict[tuple[str, ...], tuple[Checkpoint, ...]] = {}
 
     def copy(self) -> Self:
-        """An independent monitor that has seen the same."""
         other = super().copy()
         other._exposed = defaultdict(set, {name: set(writes) for name, writes in self._exposed.items()})
         other.amiss = self.amiss.copy()
         return other
 
     def take(self, event: AnyEvent) -> AnyEvent:
-        """The event with `replaced`, `writes` and `undone` filled in; the monitor moves on by it."""
+        """Process the event, and return it with `replaced`, `writes` and `undone` filled in."""
         if type(event) is events.ImageDamaged:
             self._strike(event)
         event = Ledger.take(self, event)
@@ -116,14 +116,14 @@ class Monitor(Ledger):
         """Keep the source location of a command."""
         self.locations[command] = location
 
-    # --- what is asked of it ------------------------------------------------------------------------------
+    # --- queries
 
     def entries(self, status: Status) -> tuple[Entry, ...]:
         """The entries of the account that have this status."""
         return tuple(entry for entry in self.account if entry.status is status)
 
     def rejected_changes(self) -> list[tuple[events.Command, events.ErrorCode]]:
-        """The procedure's changing commands that failed. One that only stopped waiting for its result has not."""
+        """Return the procedure's changing commands that failed. A wait that timed out is no failure."""
         failed = ((self.commands[number], error) for number, error in self.refused.items())
         return [(each, error) for each, error in failed if each.is_change and error.number != Win32.IO_PENDING.value]
 
@@ -196,7 +196,7 @@ class Monitor(Ledger):
         """Note what a procedure's write replaces, and which checkpoints already have the replaced data."""
         if self.in_database(event.key):
             others = any(state in UP for node, state in self.members.items() if node != event.node)
-            if event.logged or event.nodes != (event.node,) or not others:  # it is no edit of one member's hive
+            if event.logged or event.nodes != (event.node,) or not others:  # not an edit of a single member's hive
                 self._secure(event, QUORUM)
         elif event.replaced:
             self.replaces[event.write] = event.replaced
@@ -222,7 +222,7 @@ class Monitor(Ledger):
                 pending += self.replaces.get(write, ())
 
     def _unwatched(self, event: events.Write) -> dict[str, events.WatchEnded]:
-        """Whose watches of the write's key had ended on its node, perhaps by the command that makes it."""
+        """Return the watches of this key that have ended on the write's node, possibly by the same command."""
         return {
             resource: ended
             for (resource, key), ended in self.unwatched.items()
@@ -253,7 +253,7 @@ class Monitor(Ledger):
         self._holds(None, event, QUORUM)
 
     def _holds(self, place: Checkpoint | None, save: events.Saved | events.DatabaseSaved, saver: str) -> None:
-        """The writes that a save brings into a place for the first time, and those that it has put out of it."""
+        """Record the writes that a save adds to a place, and those that it displaces."""
         before, now = self.held.get(place, frozenset()), frozenset(save.writes)
         self.held[place] = now
         new = now - before
@@ -324,7 +324,7 @@ class Monitor(Ledger):
 
     def _resource_state(self, event: events.ResourceState) -> None:
         assert event.node is not None
-        if event.state == "OnlinePending":  # from then on it is watched anew
+        if event.state == "OnlinePending":  # the key is watched again from here on
             self.unwatched = {place: ended for place, ended in self.unwatched.items() if place[0] != event.resource}
         if event.state == "Failed":
             self._outran((event.resource,), event)
@@ -338,7 +338,7 @@ class Monitor(Ledger):
             self._outran(tuple(self._exposed), event)
 
     def _outran(self, resources: Iterable[str], event: events.NodeState | events.ResourceState) -> None:
-        """Something went down on a node: what it had not saved by then, it never will."""
+        """Record that a node or resource went down before it saved its writes."""
         for resource in resources:
             exposed = self._exposed.get(resource, set())
             for write in [write for write in exposed if self.courses[write].event.node == event.node]:
@@ -423,7 +423,7 @@ _READERS: dict[type, Callable[[Monitor, Any], None]] = {
 
 
 def watched(history: Sequence[AnyEvent]) -> Monitor:
-    """A monitor that has seen a whole history. Raises HistoryError for one that no world can have written."""
+    """Return a monitor that has processed a whole history. Raise HistoryError if the history is inconsistent."""
     check_whole(history)
     begin = history[0]
     assert isinstance(begin, events.Begin)

@@ -45,7 +45,7 @@ _PROMPT = LineWriter(TargetShell.CMD)
 
 
 def typed(writes: Sequence[events.Write]) -> list[events.Write]:
-    """The writes that take a command of their own: what a deleted key held goes with it."""
+    """Return the writes that need their own command. Deleting a key also deletes its contents."""
     gone = [event.key for event in writes if event.change is Change.DELETE and event.value is None]
     return [
         event

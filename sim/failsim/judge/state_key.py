@@ -1,11 +1,11 @@
-"""What a monitor's future verdicts depend on, as one value: a search need not follow two runs that agree in it.
+"""The state key for the model checker: one value with everything that a monitor's future verdicts depend on.
 
-Two monitors of one scenario with equal keys come to equal fates, causes, kinds of anomalies and failed expectations,
-whenever they take the same events from there on. (Failures may name another version of a checkpoint.)
+Given the same further events, two monitors of one scenario with equal keys report the same fates, causes, anomaly
+kinds and failed expectations, so a search explores only one. (Failures may name different checkpoint versions.)
 
-Left out:  times, ids of events and writes, versions of images, and what nothing can still ask for: a write is named by
-           its step and which of the step's it is; of one that was replaced only that counts, of one that was undone its
-           cause. What is left out by mistake is a wrong proof; what is in it for nothing only costs.
+Omitted:  times, event and write IDs, image versions, and dead state. A write is identified by its step and its
+          position in it. A replaced write keeps only that fact, and a reverted write only its cause.
+Risk:     omitting too much makes a check unsound; including too much only makes it slower.
 """
 
 from __future__ import annotations
@@ -30,10 +30,11 @@ Names = Mapping[int, tuple[int, int]]
 
 
 class Ahead(msgspec.Struct, frozen=True):
-    """What may still happen; whoever can rule some of it out gets coarser keys.
+    """The events that may still happen. Ruling some out gives coarser keys.
 
-    `checkpoints`: a checkpoint may be added for a resource and a key that never had one. `steps`: those that may still
-    write, by number (from 1); None: any. `safe`: the nodes that will not lose power.
+    `checkpoints`: a checkpoint may be added for a resource and key that never had one. `steps`: the numbers (from 1) of
+    the
+    steps that may still write; None: any. `safe`: the nodes that will not lose power.
     """
 
     checkpoints: bool = True
@@ -45,7 +46,7 @@ ANYTHING = Ahead()
 
 
 def key(monitor: Monitor, ahead: Ahead = ANYTHING) -> object:
-    """All that the verdict will ever be asked of, but for what the events to come say themselves."""
+    """Return everything that the verdict can depend on, apart from future events."""
     names = {write: course.name for write, course in monitor.courses.items()}
     courses = sorted(
         [(each.name, _made(monitor, each), _came(monitor, each, ahead)) for each in monitor.courses.values()]
@@ -60,7 +61,7 @@ def _account(monitor: Monitor) -> object:
 
 
 def _procedure(monitor: Monitor, names: Names) -> object:
-    """What only `expect.changes` asks for: rejected commands, and which writes no save has secured yet."""
+    """Return the state that only `expect.changes` reads: rejected commands, and which writes are secured."""
     invariant = monitor.begin.expect.changes
     if invariant is None:
         return None
@@ -82,7 +83,7 @@ def _made(monitor: Monitor, course: Course) -> object:
 
 
 def _came(monitor: Monitor, course: Course, ahead: Ahead) -> object:
-    """What can still decide the fate of a write, and its cause."""
+    """Return the state that can still affect a write's fate and cause."""
     event = course.event
     if event.rejected:
         return None
@@ -118,7 +119,7 @@ def _came(monitor: Monitor, course: Course, ahead: Ahead) -> object:
 
 
 def _end(course: Course) -> object:
-    """How the write came to its end, as far as causes tell that apart."""
+    """Return how the write ended, in as much detail as causes distinguish."""
     match course.undone:
         case None:
             return course.replaced is not None
@@ -131,7 +132,7 @@ def _end(course: Course) -> object:
 
 
 def _near(course: Course, resource: str) -> tuple[int, bool, bool, bool, bool]:
-    """How far the resource was, whether it ran elsewhere, and what has kept it from saving."""
+    """Return the resource's `distance`, whether it ran elsewhere, and what prevented its save."""
     state, host = course.situation(resource)
     elsewhere = state in (ONLINE, *PENDING) and host != course.event.node
     return (
@@ -162,14 +163,14 @@ def _cluster(monitor: Monitor) -> object:
 
 
 def _stands(monitor: Monitor, names: Names, ahead: Ahead) -> object:
-    """What stands where. Of the saves under way, those of one checkpoint keep their order."""
+    """Return the contents of every registry and image. Pending saves of one checkpoint keep their order."""
 
     def place(found: Place | Image | None) -> object:
         if found is None:
             return None
         if not found.standing:
             return found.tree.digest, found.assumed
-        # A write stands in its own cell, and in no other.
+        # A write occurs only in its own cell.
         standing = frozenset(map(names.__getitem__, chain.from_iterable(found.standing.values())))
         return found.tree.digest, found.assumed, standing
 
@@ -188,7 +189,7 @@ def _stands(monitor: Monitor, names: Names, ahead: Ahead) -> object:
 
 
 def _amiss(monitor: Monitor, names: Names, ahead: Ahead) -> object:
-    """The anomalies so far, and what may still become one."""
+    """Return the anomalies so far, and the state that may still lead to one."""
     amiss = monitor.amiss
     first: dict[str, str] = {}
     for each in amiss.found:

@@ -1,11 +1,10 @@
-r"""A value that no checkpoint covers, and that is the same on every node that can run its service, outlives a failover.
+r"""Uniform values: a value without a checkpoint survives a failover if every possible owner node has the same data.
 
-Microsoft advises just that for the root key of a service, which must not be checkpointed (facts 48, 49): make the
-change on every node (KB 290651, KB 237541).
+Microsoft recommends this for a service's root key, which must not be checkpointed (facts 48, 49): make the change on
+every node (KB 290651, KB 237541).
 
-Whose:  a key below `SYSTEM\CurrentControlSet\Services` is its service's, and the possible owners of the resource with
-        that ServiceName count, as the cluster database lists them. Of any other key nobody knows whose it is, and every
-        node counts.
+For a key below `SYSTEM\CurrentControlSet\Services`, the relevant nodes are the possible owners of the resource with
+that ServiceName, as the cluster database lists them. For any other key, all nodes are relevant.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ SERVICES = physical(KeyPath.parse(r"SYSTEM\CurrentControlSet\Services"))
 
 
 def is_everywhere(monitor: Monitor, event: events.Write) -> bool:
-    """Whether the write stands where it was made, and every node that can own its service has the same."""
+    """Return whether the write is still in effect on its node, and every possible owner has the same data."""
     assert event.node is not None
     stands = event.write in monitor.nodes[event.node].standing.get(cell(event.key, event.value), ())
     return stands and not lacking(monitor, event)
@@ -39,7 +38,7 @@ def lacking(monitor: Monitor, event: events.Write) -> list[str]:
 
 
 def owners(monitor: Monitor, event: events.Write) -> tuple[str, ...]:
-    """The nodes that can own the service whose key it is; where that is not known, every node."""
+    """Return the possible owners of the service that the key belongs to; all nodes if that is unknown."""
     nodes = monitor.begin.nodes
     resource = service_of(monitor, event.key)
     if resource is None:
@@ -54,7 +53,7 @@ def owners(monitor: Monitor, event: events.Write) -> tuple[str, ...]:
 
 
 def service_of(monitor: Monitor, key: KeyPath) -> str | None:
-    """The resource that runs the service whose key it is, or lies in it, if there is one."""
+    """Return the resource that runs the service that the key belongs to, if any."""
     if len(key) <= len(SERVICES) or not SERVICES.covers(key):
         return None
     database, service = in_force(monitor)[0].tree, key.folded[len(SERVICES)]
@@ -67,7 +66,7 @@ def service_of(monitor: Monitor, key: KeyPath) -> str | None:
 
 
 def is_root_of_service(key: KeyPath) -> bool:
-    """Whether it is the root key of a service, or above it: never to be a checkpoint (facts 48, 49)."""
+    """Return whether the key is a service's root key or above it: never a checkpoint (facts 48, 49)."""
     return key.covers(SERVICES) or (len(key) == len(SERVICES) + 1 and SERVICES.covers(key))
 
 

@@ -1,6 +1,6 @@
-"""The verdict on a run: every write's fate and story, the anomalies, and whether what was expected holds.
+"""The verdict on a run: each write's fate and explanation, the anomalies, and the unmet expectations.
 
-Made from a history alone; `to_json` is the document of `failsim run --json`.
+It is computed from the history alone. `to_json` returns the output of `failsim run --json`.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from failsim.judge.wording import MANY
 from failsim.registry import KeyPath, KeyTree, as_typed
 
 Adviser = Callable[["Verdict", int], Advice]
-"""Who can have the run again: says of a write what is to be done instead, having tried it."""
+"""A callback that suggests a fix for a write and tests it by repeating the run."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, repr=False)
@@ -124,7 +124,7 @@ class WriteVerdict:
 
 
 ADVISED = (Fate.LOST, Fate.STRANDED, Fate.UNPROTECTED, Fate.UNKNOWN)
-"""The fates of writes for which something is to be done instead."""
+"""The fates for which a fix is suggested."""
 
 
 class WriteGroup:
@@ -394,7 +394,7 @@ class Verdict:
 
     @property
     def assumptions(self) -> tuple[Entry, ...]:
-        """What the result assumes about single commands, such as those that the user declared harmless."""
+        """The assumptions about single commands, such as those that the user declared harmless."""
         return self.monitor.entries(Status.ASSUMED)
 
     @cached_property

@@ -1,7 +1,7 @@
-"""What an operator may not have meant: a value of another type than before, a name that is almost one that is there.
+"""Warnings about likely mistakes: a value that changes type, or a name that looks misspelled.
 
-Holds:    only what stands in the registries at that time counts. What a cluster's description leaves out is no mistake,
-          so that a name that is not there is told only where one that is there differs by a slip of the fingers.
+Holds:    only the registry contents at the time of the write count. A cluster description may be incomplete, so a
+          missing name is reported only if it looks like a typo of an existing one.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ from failsim.registry import KeyPath, KeyTree, Value, as_typed, physical, type_n
 from failsim.registry.values import Type
 
 SHORT, LONG = 4, 7
-"""Of so few letters a name may be any other; from so many on, one letter that differs is more likely a slip."""
+"""Names below SHORT letters are never typos. From LONG letters on, one wrong letter counts as a typo."""
 
 WIDER = (Type.SZ, Type.EXPAND_SZ)
-"""A text that becomes one in which variables count is still the same text to its reader."""
+"""A change from REG_SZ to REG_EXPAND_SZ needs no warning: readers get the same text."""
 
 
 def doubts(history: Sequence[AnyEvent]) -> dict[int, str]:
-    """A sentence on each write of an operator's that may not be meant, by the write's id."""
+    """Return a warning for each operator write that looks like a mistake, by write ID."""
     begin = history[0]
     assert isinstance(begin, Begin)
     operators = {each.id for each in history if isinstance(each, events.Command) and each.by == events.OPERATOR}
@@ -38,7 +38,7 @@ def doubts(history: Sequence[AnyEvent]) -> dict[int, str]:
 
 
 def left_out(history: Sequence[AnyEvent]) -> dict[int, str]:
-    """A sentence on each command that took a checkpoint away for good whose key was written to, by the command's id."""
+    """Return a warning for each command that permanently removed the checkpoint of a written key, by command ID."""
     gone: dict[tuple[str, KeyPath], int] = {}
     written: list[KeyPath] = []
     for event in history:
@@ -83,7 +83,7 @@ def _retyped(name: str, before: Value, after: Value) -> str | None:
 
 
 def meant(tree: KeyTree, key: KeyPath) -> KeyPath | None:
-    """The key that is there, where one that is not differs from it by a slip of the fingers."""
+    """Return the existing key that `key` is probably a typo of, if any."""
     there = tree
     for depth, name in enumerate(key.names):
         below = there.keys.get(name)
@@ -95,27 +95,27 @@ def meant(tree: KeyTree, key: KeyPath) -> KeyPath | None:
 
 
 def unheard_of(begin: Begin, key: KeyPath) -> KeyPath | None:
-    """The key of a vendor or product of which no node has anything to begin with, if it is one."""
+    """Return the key's vendor or product key, if no node has it at the start."""
     top = KeyPath(key.names[: 3 if key.folded[1:2] == ("WOW6432NODE",) else 2])
     known = len(key) == len(top) or any(tree.at(top) is not None for tree in begin.registry.values())
     return None if known else top
 
 
 def of_another_cluster(begin: Begin, key: KeyPath) -> str | None:
-    """What is asked of a key of which nobody knows whose it is."""
+    """Return a warning if the key's vendor or product exists on no node."""
     top = unheard_of(begin, key)
     return None if top is None else f"{as_typed(top)} does not exist on any node. Is this the right cluster?"
 
 
 def _like(name: str, names: Iterable[str]) -> str | None:
-    """The name that somebody was about to type."""
+    """Return the name that `name` is probably a typo of, if any."""
     return next((each for each in names if _slipped(name.lower(), each.lower())), None)
 
 
 def _slipped(typed: str, meant: str) -> bool:
-    """Whether one is the other with two letters swapped, one left out or doubled, or in a long word a wrong one.
+    """Return whether the names differ by a swapped, missing or doubled letter, or by one wrong letter in a long name.
 
-    One that goes on where the other ends, or has another number, is a name of its own.
+    A name that extends the other, or differs only in digits, is not a typo.
     """
     if min(len(typed), len(meant)) < SHORT or typed.startswith(meant) or _bare(typed) == _bare(meant):
         return False

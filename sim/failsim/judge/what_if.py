@@ -1,11 +1,10 @@
-"""What would have stood: the history read once more, with a command's changes made elsewhere, or in other hands.
+"""What-if analysis: replays a history with one command's changes made on another node or in another way.
 
-No simulation: the saves and restores of the history carry the changed data as they carried what was in its place.
-What would have gone another way altogether (a failover, a refusal) is not known here.
+This is not a simulation: the recorded saves and restores carry the changed data instead of the original data.
+Events that would go differently altogether, such as a failover or a rejection, are not predicted.
 
-Holds:    a restore brings the newest image there is, whatever its version was in the history.
-Assumed:  whoever takes the time to do it properly lets people, and the faults to come, wait for a minute; what was
-          under way goes on meanwhile.
+Holds:    a restore uses the newest image, whatever its version was in the history.
+Assumed:  a careful change delays later commands and faults by a minute; operations in progress continue meanwhile.
 Units:    times are in microseconds, as in the history.
 """
 
@@ -22,10 +21,10 @@ from failsim.judge.registry_commands import typed
 from failsim.registry import EMPTY, KeyPath, Win32, physical
 
 PATIENCE = 60_000_000
-"""How long a proper change may take, and everybody else waits for it."""
+"""The time allowed for a careful change. Later commands and faults are delayed by this much."""
 
 UNREADABLE = (Win32.FILE_NOT_FOUND.value, Win32.REGISTRY_CORRUPT.value)
-"""Why a restore found no image. It would have found one that was saved in between."""
+"""The errors of a restore that found no image. A save in between would have prevented them."""
 
 
 Place = tuple[str, KeyPath]
@@ -33,12 +32,14 @@ Place = tuple[str, KeyPath]
 
 
 class Instead(msgspec.Struct, frozen=True, kw_only=True):
-    """Writes of one command, made on `node` in place of where they were made, at event `index`.
+    """The writes of one command, made on `node` instead of their original node, at event `index`.
 
-    `made`: when, after whatever happens then. `brought`: the resources that are brought online there for it, what
-    they depend on first. `saved`: when what is online there has saved it; None: the history's own saves have to.
-    `stopped`: those that are taken offline after, and save once more. `added`: those whose checkpoints of the key are
-    removed before and added again after, which saves them.
+    `made`: their time; simultaneous events come first. `brought`: the resources brought online there, dependencies
+    first.
+    `saved`: when the online resources there have saved them; None: only the history's own saves apply.
+    `stopped`: the resources taken offline afterward, which saves again. `added`: the resources whose checkpoints of the
+    key
+    are removed before and added again after, which saves them.
     """
 
     writes: tuple[int, ...]
@@ -71,7 +72,7 @@ def would_stand(reading: Reading, instead: Instead) -> bool:
 
 
 def postponed(reading: Reading, index: int) -> list[tuple[int, AnyEvent]]:
-    """The events from `index` on and when they would have happened: what was not under way yet, a minute later."""
+    """Return the events from `index` on with their new times. Those not yet in progress come a minute later."""
     late: set[int] = set()
     found = []
     for event in reading.history[index:]:
@@ -85,7 +86,7 @@ def postponed(reading: Reading, index: int) -> list[tuple[int, AnyEvent]]:
 
 
 class _Reread:
-    """A history that is read once more, and where its data stands by then."""
+    """A replay of a history that tracks where the changed data is."""
 
     def __init__(self, reading: Reading, instead: Instead) -> None:
         self.reading = reading
@@ -99,7 +100,7 @@ class _Reread:
         self.undone: set[int] = set()
         self.superseded: set[int] = set()
 
-    # --- what is done instead
+    # --- the alternative edit
 
     def make(self) -> bool:
         """Bring online what is needed, and make the writes; False where a deletion finds nothing to delete."""
@@ -120,7 +121,7 @@ class _Reread:
         return True
 
     def save(self) -> None:
-        """What is online on the node saves what was changed there, and what is taken offline then saves once more."""
+        """Save the changes for the resources online on the node, and again for those taken offline."""
         node, instead, engine = self.instead.node, self.instead, self.reading.begin.engine
         after = self.ledger.nodes[node].tree
         for span in self.listed:
@@ -131,7 +132,7 @@ class _Reread:
                 self._save(node, place)
                 continue
             image = self.ledger.newest.get(place)
-            unread = image is not None and bool(image.assumed)  # what it holds may be something else
+            unread = image is not None and bool(image.assumed)  # its real contents may differ
             changed = unread or self.before.at(span.physical) != after.at(span.physical)
             if engine["saves_on_change"] and changed and self.online.get(span.resource) == node:
                 self._save(node, place)
@@ -165,10 +166,10 @@ class _Reread:
             )
         )
 
-    # --- what comes of it
+    # --- the recorded events
 
     def read(self, event: AnyEvent) -> None:
-        """Take the event as it would have been: with the newest image that there would have been, or not at all."""
+        """Apply the event to the what-if state, using the newest image, or skip it if it would not happen."""
         match event:
             case events.Write() if event.command == self.writes[0].command:
                 self._leave_out(event)
@@ -185,7 +186,7 @@ class _Reread:
             case events.Fault(fault="quorum-damage"):
                 self._damage(event.parameters["file"])
             case events.ImageDamaged():
-                pass  # its fault has been read, which strikes whatever there is
+                pass  # already handled by its fault event
             case events.SaveStarted() if event.trigger is not Trigger.MERGE and not self._finds_news(event):
                 pass
             case events.Saved() | events.SaveFailed() if (
@@ -205,7 +206,7 @@ class _Reread:
                 self.ledger.take(event)
 
     def _finds_news(self, event: events.SaveStarted) -> bool:
-        """Whether the key is there to be saved, and was changed: to what it is already is no change that is noticed."""
+        """Return whether the key exists and has changed. Writing equal data triggers no save."""
         assert event.node is not None
         tree = self.ledger.nodes[event.node].tree.at(physical(event.key))
         newest = self.ledger.newest.get((event.resource, event.key))
@@ -220,7 +221,7 @@ class _Reread:
             self._undo(self.ledger.take(restored))
 
     def _damage(self, file: str) -> None:
-        """The newest image is damaged, if there is one, and it was not before."""
+        """Damage the newest image, if it exists and is not damaged yet."""
         folder, _, name = file.replace("/", "\\").rpartition("\\")
         for span in self.reading.spans:
             resource, key = place = span.resource, span.key
@@ -240,7 +241,7 @@ class _Reread:
             self.undone |= set(event.undone)
 
     def _leave_out(self, event: events.Write) -> None:
-        """The write is not made where it was. Its key may be there all the same, for the saves that read it."""
+        """Skip the original write, but create its key for the saves that read it."""
         if event.rejected or event.change is Change.DELETE:
             return
         assert event.node is not None
@@ -249,7 +250,7 @@ class _Reread:
             place.tree = place.tree.with_key(event.key)
 
     def stands(self, event: events.Write) -> bool:
-        """Whether the write is superseded or kept; one that nothing covers is no matter."""
+        """Return whether the write is kept, superseded, or not covered by any checkpoint."""
         made = msgspec.structs.replace(event, node=self.instead.node)
         spans = [span for span in self.reading.covering(event.key) if span.reaches(self.instead.index)]
         listed = [(span.resource, span.key) for span in spans if span.last is None]

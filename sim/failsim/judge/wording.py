@@ -1,4 +1,4 @@
-"""Words that all who tell of a run have in common: times, places, and names of which there may be many."""
+"""Formatting that all explanations and reports share: times, registry paths and lists of names."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from failsim.history import events
 from failsim.registry import as_typed
 
 MANY = 10
-"""More than this of a kind are nothing that people type or read one by one."""
+"""Lists longer than this are summarized."""
 
 MOVES = "somebody moves "
 """The start of the JSON key of a disturbance that moves a role."""
@@ -17,7 +17,7 @@ DEFAULT_TIMING = "the default timing (as in 'failsim run')"
 
 
 def clock(at: int) -> str:
-    """A time for people: seconds."""
+    """Format microseconds as seconds, such as `1.5 s`."""
     seconds = at / 1_000_000
     text = f"{seconds:.3f}".rstrip("0").rstrip(".")
     return f"{text} s"
@@ -50,7 +50,7 @@ def _occurrence(count: str) -> str:
 
 
 def enumerated(names: Sequence[str]) -> str:
-    """The names; of many the first, and how many more."""
+    """Join the names with commas. Shorten a long list to `A and 11 more`."""
     return ", ".join(names) if len(names) <= MANY else f"{names[0]} and {len(names) - 1:,} more"
 
 
@@ -74,7 +74,7 @@ def disturbance(key: str) -> str:
 
 
 def place(event: events.Write) -> str:
-    """The value or key that a write is about, for people."""
+    """Return the path of the value or key that a write changes."""
     if event.value is None:
         return as_typed(event.key)
     return f"{as_typed(event.key)}\\{event.value or '(default)'}"

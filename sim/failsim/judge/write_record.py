@@ -1,8 +1,8 @@
-"""What a monitor remembers of one write: all that its fate, its cause and its story will ever be asked of.
+"""The monitor's record of one write, with everything that its fate, cause and explanation need.
 
-Events are kept where a story tells of them; for a verdict it only counts that there was one. What could excuse or
-explain a loss is noted until the write comes to its end where it was made, and not after: replaced by another write, or
-undone. From then on only `saved` may still be found, for the story of one that a checkpoint kept all the same.
+Events are kept for the explanation; the verdict only needs to know that they occurred. Possible causes of a loss are
+recorded until the write is replaced or reverted on its own node. After that only `saved` can still be set, to explain
+a write that a checkpoint kept anyway.
 """
 
 from __future__ import annotations
@@ -20,10 +20,10 @@ OFFLINE = "Offline"
 PENDING = ("OnlinePending", "OfflinePending")
 
 Undoing = events.Restored | events.HiveReverted | events.DatabaseLoaded
-"""What can undo a write where it was made."""
+"""The events that can revert a write on its own node."""
 
 QUORUM = ""
-"""What stands for the quorum disk among the resources that save a write: it saves those to the cluster database."""
+"""The pseudo-resource for the quorum disk, which saves writes to the cluster database."""
 
 Situation = tuple[str, str]
 """A resource's state, and the owner of its group."""
@@ -33,7 +33,7 @@ Content = tuple[Cell, object]
 
 
 def data_of(event: events.Write) -> object:
-    """What is there after the write: the value (None: absent), or for a key whether it is there."""
+    """Return the data after the write: the value (None if absent), or for a key whether it exists."""
     return event.change is not events.Change.DELETE if event.value is None else event.data
 
 
@@ -50,15 +50,19 @@ def content_of(event: events.Write) -> Content:
 
 
 class Course(msgspec.Struct, frozen=True, kw_only=True):
-    """One write, and what came of it so far.
+    """One write and the events that have affected it so far.
 
-    `name`: its step, and which of the step's writes it is. `around`: the resources when it was made. `owner`: who had
-    the quorum disk then. `covered`: whether a checkpoint covered it when it was made.
-    `unwatched`: the resources whose checkpoint of it was watched no more by then, and since when.
-    `savers`: whose completed saves held it. `outrun`: what failed or went down with a resource that was online there,
-    before any save held it. `failed`: the save that would have held it. `unread`: saves, one of each resource that was
-    online there, that could not read the key. `damaged`: the image that held it. `unrestored`: a restore of such
-    an image that failed. `displaced`: a save without it took the place of one that held it, or began a checkpoint anew.
+    `name`: its step, and its position in that step. `around`, `owner`, `covered`: the resource states, the quorum
+    disk's
+    owner, and whether a checkpoint covered it, all at the time of the write.
+    `unwatched`: the resources that had stopped watching its key, and since when.
+    `savers`: the resources whose completed saves contained it. `outrun`: the failure that took down a resource that was
+    online there before any save contained it. `failed`: the failed save that would have contained it. `unread`: for
+    each
+    resource that was online there, a save that could not read the key. `damaged`: damage to an image that contained it.
+    `unrestored`: a failed restore of such an image. `displaced`: a save without it that replaced such an image or began
+    a
+    new checkpoint.
     `secured`, in a procedure only: the resources that saved it, or would have if no later write had replaced it.
     """
 
@@ -87,16 +91,16 @@ class Course(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def explained(self) -> bool:
-        """Whether what comes later changes its cause no more: it has ended, and no image could bring it back."""
+        """Whether the cause is final: the write has ended, and no image can bring it back."""
         spared = isinstance(self.undone, events.HiveReverted) and self.undone.to == "flush" and bool(self.savers)
         return self.ended and not spared
 
     def situation(self, resource: str) -> Situation:
-        """The resource's state and host when the write was made; one that there was not yet is as good as offline."""
+        """Return the resource's state and owner at the write. One that did not exist yet counts as offline."""
         return self.around.get(resource, (OFFLINE, ""))
 
     def distance(self, resource: str) -> int:
-        """How far the resource was when the write was made: 0 online there, 1 in transition there, 2 anything else."""
+        """Return the resource's state on the write's node at that time: 0 online, 1 in transition, 2 other."""
         state, host = self.situation(resource)
         if host != self.event.node:
             return 2
