@@ -1,4 +1,4 @@
-"""What-if analysis: replays a history with one command's changes made on another node or in another way.
+"""A what-if analysis: replays a history with one command's changes made on another node or in another way.
 
 This is not a simulation: the recorded saves and restores carry the changed data instead of the original data.
 Events that would go differently altogether, such as a failover or a rejection, are not predicted.

@@ -1,1 +1,1 @@
-"""Reports: what a verdict looks like to a person."""
+"""Reports: renders verdicts for the terminal, web pages, figures and CI tools."""

@@ -1,4 +1,4 @@
-"""An audit on a terminal: each finding with its story, and what to type."""
+"""Prints an audit in the terminal: each finding with its explanation and fix."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ MEANS = {
     Kind.SHARED: "checkpointed by resources in different roles",
     Kind.UNSETTLED: "the resource is not known to be online, so its checkpoint cannot be verified",
 }
-"""What each kind is about, in the order in which they are shown."""
+"""The description of each kind of finding, in display order."""
 
 MANY = 50
-"""So many findings of a kind are told on a terminal."""
+"""The most findings of one kind that the terminal shows."""
 
 FEW = 12
-"""So many resources are named of which checkpoints hold all that was collected."""
+"""The most fully checkpointed resources that are listed by name."""
 
 TYPE_IF_MEANT = {Kind.EDITED, Kind.DIFFERS}
 
@@ -56,7 +56,7 @@ def verdict(audit: Audit) -> tuple[bool | None, str]:
 
 
 def gaps(audit: Audit) -> list[str]:
-    """What was not looked at."""
+    """Return the items that were not checked."""
     return [*(f"{each.file}: {each.why}" for each in audit.unread), *audit.missed, *audit.inconclusive]
 
 
@@ -84,7 +84,7 @@ def show_audit(audit: Audit, out: Console) -> None:
 
 
 def _show_coverage(audit: Audit, out: Console) -> None:
-    """Which keys checkpoints hold and which they do not, resource by resource; of many those that lack something."""
+    """Print each resource's checkpointed and other keys. Summarize many fully covered resources."""
     if not audit.coverage:
         return
     say(out, "")
@@ -125,7 +125,7 @@ def _show(finding: Finding, out: Console) -> None:
 
 
 def asked(finding: Finding) -> str:
-    """What stands above the commands."""
+    """Return the line above a finding's commands."""
     verb = (
         f"To keep the version on {finding.node}, run this" if finding.kind in TYPE_IF_MEANT else _ACTIONS[finding.kind]
     )
@@ -135,7 +135,7 @@ def asked(finding: Finding) -> str:
 
 
 def instead(finding: Finding) -> str:
-    """What a node has, and what belongs there."""
+    """Describe the value on this node and on the other node."""
     return f"Value on {finding.node}: {_data(finding.here)}. Value on the other node: {_data(finding.truth)}."
 
 

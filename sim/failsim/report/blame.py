@@ -17,7 +17,7 @@ from failsim.report.terminal import STYLES, command, printable, say, signs
 
 
 def show_blame(verdict: Verdict, found: Mapping[str, dict[str, Any] | None], out: Console) -> None:
-    """What was lost, by label, with its change as `Cure.to_json` writes it."""
+    """Print each loss by label, with its fix. The values of `found` come from `Cure.to_json`."""
     sign = signs(out)
     for write in masked(verdict):
         say(out, f"{sign['bad']} {write.label}: {MASKED}; no fix was searched for", style="bold red", hang=2)
@@ -52,7 +52,7 @@ def masked(verdict: Verdict) -> list[WriteVerdict]:
 
 
 def extent(verified: dict[str, Any]) -> str:
-    """How far a change holds beyond its run, from what `Verified.to_json` writes."""
+    """Describe for which timings a fix works. `verified` comes from `Verified.to_json`."""
     schedules, breaks = verified["schedules"], verified["breaks"]
     if breaks is not None:
         return f"This fix works with this timing, but fails with another: {'; '.join(breaks) or DEFAULT_TIMING}."

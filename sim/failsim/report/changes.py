@@ -83,7 +83,7 @@ def _ending(verdict: Verdict, write: WriteVerdict, restored: dict[int, object]) 
 
 
 def _reverts(event: events.Write, data: object, *, future: bool = False) -> str:
-    """What happens, or will happen, to a change when `data` replaces it."""
+    """Describe what happens, or will happen, to a change when `data` replaces it."""
     comes, is_, reverts = ("will come", "will be", "will revert") if future else ("comes", "is", "reverts")
     if event.change is events.Change.DELETE:
         return f"{comes} back as {data.show()}" if isinstance(data, Value) else f"{comes} back"

@@ -1,4 +1,4 @@
-"""A check in the terminal: of each label's writes whether they always fare alike, and the shortest way to each fate."""
+"""Prints the result of `failsim check`: each label's possible fates, and the simplest timing for each."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from failsim.report.terminal import command, say, signs
 
 Document = dict[str, Any]
 Told = Callable[[str], Verdict]
-"""The run that a token means."""
+"""A callback that returns the verdict for a replay token."""
 
 EVERY_TIMING = "with any possible timing"
 
 
 def show_check(document: Document, told: Told, out: Console, expect: Expect, *, verbose: bool = False) -> None:
-    """The whole result, from its JSON document; `told` runs a schedule again for its story."""
+    """Print the result from its JSON document. `told` replays a schedule to explain it."""
     say(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""
     say(out, f"{file}{counted(document['schedules'], 'timing')} checked", style="dim")
@@ -44,7 +44,7 @@ def show_check(document: Document, told: Told, out: Console, expect: Expect, *, 
 
 
 def bounds(within: Document) -> Iterator[str]:
-    """What the schedules may choose, a line each."""
+    """Yield one line for each timing or fault that the check varies."""
     held = within.get("choices", {})
     for name, (low, high) in within["windows"].items():
         if f"{name}/1" not in held or not name.startswith(("step/", "for/", "quorum-slow/")):
@@ -68,7 +68,7 @@ def _span(low: float, high: float) -> str:
 
 
 def would_finish(within: Document) -> Iterator[str]:
-    """What multiplies the schedules, and can be left out or stated."""
+    """Yield suggestions that reduce the number of schedules."""
     strikes = sum(may["at_most"] for may in within["may"])
     if strikes > 1:
         yield f"check one fault per scenario instead of {strikes} together"
@@ -103,7 +103,7 @@ def _label(label: str, document: Document, expect: Expect, told: Told, tokens: T
 
 
 def heading(writes: Document, *, complete: bool) -> str:
-    """What is said of a label's writes as a whole."""
+    """Summarize the fates of a label's writes."""
     fates = writes["fates"]
     if not fates:
         return "never changes the registry" if complete else "made no registry change in the timings checked"

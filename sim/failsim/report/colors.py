@@ -1,4 +1,4 @@
-"""The colours of fates, in figures and notebooks: Okabe and Ito's, which colour-blind readers tell apart."""
+"""The colors of fates in figures and notebooks, from the colorblind-safe Okabe-Ito palette."""
 
 from __future__ import annotations
 

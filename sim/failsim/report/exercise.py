@@ -1,4 +1,4 @@
-"""A run for a class that is to say first what becomes of the change: what is typed and what breaks, and no more."""
+"""Prints a run as a classroom exercise: only the commands and faults, without the outcome."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from failsim.report.terminal import say
 
 
 def ask(verdict: Verdict, out: Console) -> None:
-    """The question: the cluster, what happens to it, and which change is meant."""
+    """Print the cluster's state, the commands and faults, and the question."""
     begin = verdict.begin
     for name, resource in begin.resources.items():
         keys = [f"HKLM\\{each.key}" for each in begin.checkpoints if each.resource == name]

@@ -1,7 +1,6 @@
-"""What an expectation that fails has to say for itself, in plain lines: what was found, who did it, what to type.
+"""Verdicts as plain text: failure messages for JUnit and pytest, and golden files.
 
-Used where a traceback would otherwise stand: in JUnit files and in pytest. And the whole verdict in the same words,
-one sentence a line, so that two verdicts can be compared line by line: the golden verdicts.
+A golden file has one sentence per line, so that two verdicts can be compared with diff.
 """
 
 from __future__ import annotations
@@ -15,11 +14,11 @@ from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import clock
 
 SHOWN = 12
-"""More kinds of writes than this are too many for a line."""
+"""The most label and fate pairs in a one-line summary."""
 
 
 def story(verdict: Verdict, failures: Collection[str]) -> Iterator[str]:
-    """The failures, and the stories of the writes that they are about (of none in particular: of all not kept)."""
+    """Yield the failures, then explain the writes that they name, or else all writes that do not survive."""
     yield from failures
     labels = {each.name for each in verdict.failed if each.subject is Subject.WRITES and str(each) in failures}
     named = [write for write in verdict.told if write.label in labels]
@@ -30,21 +29,21 @@ def story(verdict: Verdict, failures: Collection[str]) -> Iterator[str]:
 
 
 def in_a_line(verdict: Verdict) -> str:
-    """What became of the writes, each kind of them once."""
+    """Summarize the writes in one line, with each label and fate once."""
     told = list(dict.fromkeys(f"{each.label or f'write {each.id}'} {each.fate}" for each in verdict.writes))
     more = [f"and {len(told) - SHOWN} more"] if len(told) > SHOWN else []
     return ", ".join([*told[:SHOWN], *more]) or "no registry changes"
 
 
 def golden(verdict: Verdict) -> str:
-    """The verdict as text to be committed and reviewed: it says what people would notice, and no more."""
+    """Return the verdict as a golden file, which contains only what a user would notice."""
     return "\n".join(_golden(verdict)) + "\n"
 
 
 def facts(text: str) -> list[str]:
-    """What a golden verdict holds its scenario to: not the sentences of a story, nor the advice, which may get better.
+    """Return the lines of a golden file that must not change. Explanations and fixes may improve, so they are omitted.
 
-    An anomaly counts by its kind, time and node, and a backslash once, however it was written.
+    An anomaly is compared by kind, time and node. Doubled backslashes equal single ones.
     """
     found: list[str] = []
     chapter = "writes"
@@ -95,7 +94,7 @@ def _values(values: dict[str, object]) -> str:
 
 
 def _name(write: WriteVerdict, told: Collection[WriteVerdict]) -> str:
-    """Its label; where several writes have the same, which of them it is."""
+    """Return the write's label, plus its value or key if other writes share the label."""
     if write.label is None:
         return f"write {write.id}"
     if Counter(each.label for each in told)[write.label] == 1:
@@ -115,5 +114,5 @@ def _told(write: WriteVerdict, name: str) -> Iterator[str]:
 
 
 def _line(text: str) -> str:
-    """In one line, and without characters that a terminal would obey."""
+    """Replace line breaks and other control characters with spaces."""
     return "".join(char if char.isprintable() else " " for char in text)

@@ -1,11 +1,11 @@
-"""The fidelity ledger: every clause of behaviour that the code implements, and how strongly a source asks for it.
+"""Loads the fidelity ledger and renders it for the terminal, as Markdown, or as JSON.
 
-`sim/failsim/fidelity.yaml` holds the clauses, by chapter; here they are read and shown: in the terminal, as a Markdown
-page, as JSON. That each has a test and a symbol that are there is checked by tests/quality/test_fidelity.py.
+The ledger, `sim/failsim/fidelity.yaml`, lists each simulated behavior (a clause) and the strength of its source.
+tests/quality/test_fidelity.py checks that each clause's tests and symbols exist.
 
-Strengths, the strongest first:  MUST and SHOULD are the protocol document's (MS-CMRP); `documented` is any other
-document of the vendor's or of who designed it; `observed` was seen to happen, by support or by a tool; `assumed` is
-nobody's word: it says under which name it can be set otherwise (`set`), or why it is fixed (`fixed`).
+Strengths, strongest first: MUST and SHOULD come from MS-CMRP; `documented` from another document by the vendor or the
+designers; `observed` from a support case or a tool. An `assumed` clause has no source, and names either its setting
+(`set`) or the reason why it has none (`fixed`).
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ FACTS = "The numbered facts are listed in failsim's documentation, in `sim/docs/
 
 
 class Strength(StrEnum):
-    """How strongly a source asks for a clause."""
+    """The strength of a clause's source."""
 
     MUST = "MUST"
     SHOULD = "SHOULD"
@@ -63,14 +63,14 @@ class Clause(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tr
 
 
 class Chapter(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """Clauses about one thing."""
+    """A group of clauses on one topic."""
 
     title: str
     clauses: tuple[Clause, ...]
 
 
 class Disagreement(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """Two sources that cannot both be followed, and what was decided. `clauses`: the ids that follow the decision."""
+    """Two conflicting sources, and the decision. `clauses`: the IDs of the clauses that follow it."""
 
     title: str
     one: str
@@ -97,9 +97,9 @@ class FidelityLedger(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
 
 
 def read() -> FidelityLedger:
-    """The ledger that comes with the package. Raises msgspec.ValidationError where it is not one."""
+    """Load the bundled ledger. Raise msgspec.ValidationError if it is malformed."""
     text = files("failsim").joinpath("fidelity.yaml").read_text(encoding="utf-8")
-    loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast, where it is there
+    loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast, if available
     return msgspec.convert(yaml.load(text, loader), FidelityLedger)
 
 
@@ -111,7 +111,7 @@ def summary(ledger: FidelityLedger) -> str:
 
 
 def show(ledger: FidelityLedger, out: Console) -> None:
-    """The ledger in the terminal, as wide as that is."""
+    """Print the ledger."""
     sign = signs(out)
     for chapter in ledger.chapters:
         say(out, chapter.title, style="bold")
@@ -139,7 +139,7 @@ def _choice(clause: Clause) -> str:
 
 
 def markdown(ledger: FidelityLedger, facts: str = "") -> str:
-    """The ledger as a page: `failsim fidelity --markdown`. `facts`: where the page of facts is, for links to it."""
+    """Return the page for `failsim fidelity --markdown`. `facts`: the link target for the list of facts."""
     lines = [
         "# Fidelity",
         "",

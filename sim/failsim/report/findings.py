@@ -1,4 +1,4 @@
-"""What a runbook loses, for editors and CI: a line each, or SARIF 2.1.0."""
+"""A runbook's findings for editors and CI, as compiler-style lines or SARIF 2.1.0."""
 
 from __future__ import annotations
 
@@ -14,20 +14,20 @@ from failsim.judge.verdict import Verdict
 from failsim.report import account
 
 WARNING, NOT_RUN, NOT_REACHED = "warning", "not run", "not reached"
-"""What is found besides fates: a write that may not be meant, an unresolved command, and one that was not reached."""
+"""The rules for a likely mistake, a command that was not analyzed, and one that was not reached."""
 
 FAILED, NOT_DECIDED = "failed", "not decided"
-"""A failure that is about no write or command, and what a search of every schedule has left."""
+"""The rules for a failure that concerns no write or command, and for an incomplete check."""
 
 ASSUMED, OWNER = "assumed", "owner"
-"""The notes on a result: an assumption, and an owner on which a pass depends. They are no findings."""
+"""The rules for notes, which are not findings: an assumption, and an owner on which a pass depends."""
 
 TOP = Location(1)
-"""Where a finding is reported that belongs to no line."""
+"""The location of a finding that belongs to no line."""
 
 
 class Finding(NamedTuple):
-    """`rule`: a fate, or one of the names above."""
+    """One finding. `rule` is a fate or one of the constants above."""
 
     location: Location
     rule: str
@@ -38,7 +38,7 @@ SCHEMA = "https://json.schemastore.org/sarif-2.1.0.json"
 
 
 def findings(verdict: Verdict) -> Iterator[Finding]:
-    """What does not survive, is rejected, may not be meant, or was not run."""
+    """Yield the changes that do not survive, the other failures, the warnings and the skipped commands."""
     for write in verdict.writes:
         if not write.survives:
             value = "" if write.value is None else f"\\{write.value or '(default)'}"
@@ -64,7 +64,10 @@ def of_schedules(
     unresolved: Iterable[Entry] = (),
     not_reached: Iterable[Entry] = (),
 ) -> list[Finding]:
-    """What several runs find, each fate of a line as the first tells it; their search's account, and what it `left`."""
+    """Merge the findings of several runs, keeping the first for each line and rule.
+
+    Then add the check's skipped commands, and the reasons why it is incomplete (`left`).
+    """
     found: list[Finding] = []
     for verdict in verdicts:
         known = {each[:2] for each in found}
@@ -92,7 +95,7 @@ def placed(location: Location, message: str, file: str) -> tuple[str, int, str]:
 
 
 def as_lines(found: Iterable[Finding], file: str) -> Iterator[str]:
-    """`change.ps1:14:1: lost: ...`, as compilers write it."""
+    """Yield compiler-style lines, such as `change.ps1:14:1: lost: ...`."""
     for each in found:
         where, line, message = placed(each.location, each.message, file)
         rule = "not analyzed" if each.rule == NOT_RUN else each.rule  # the SARIF rule ID stays not-run
@@ -100,7 +103,7 @@ def as_lines(found: Iterable[Finding], file: str) -> Iterator[str]:
 
 
 def as_sarif(found: Sequence[Finding], file: str, noted: Sequence[Finding] = ()) -> dict[str, Any]:
-    """The same as a document of SARIF 2.1.0. The notes are notifications of the invocation."""
+    """Return a SARIF 2.1.0 document. The notes become notifications of the invocation."""
 
     def entry(finding: Finding, level: str) -> dict[str, Any]:
         where, line, message = placed(finding.location, finding.message, file)

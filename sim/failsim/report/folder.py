@@ -1,8 +1,8 @@
-"""A folder of reports: the same runs in each form that a person or a tool may want.
+"""Writes a folder of reports, with each run in each requested format.
 
-Names:  that of the scenario's file, as NTFS allows it (and so every other file system); none twice, whatever its case.
-Holds:  everything is made before anything is written, and each file is written whole or not at all.
-Never:  a file is deleted or changed that is not one of these.
+Names:    those of the scenario files, made valid on NTFS (and so everywhere) and unique regardless of case.
+Holds:    all reports are rendered before any is written, and each file is written atomically.
+Never:    any other file is deleted or changed.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ from pathlib import Path, PurePath
 from failsim.judge.verdict import Verdict
 
 RESERVED = {"con", "prn", "aux", "nul", *(f"{name}{n}" for name in ("com", "lpt") for n in "0123456789¹²³")}
-"""What Windows takes for a device, whatever extension follows."""
+"""Device names that Windows reserves, with any extension."""
 
 LONGEST = 100
-"""Of a file's name, in characters: with a folder and an extension it stays below what NTFS and old tools take."""
+"""The longest file name. With a folder and an extension, it stays within the limits of NTFS and old tools."""
 
 
 class Form(StrEnum):
-    """What a run can be reported as."""
+    """A report format."""
 
     PAGE = "page"
     MARKDOWN = "markdown"
@@ -34,26 +34,26 @@ class Form(StrEnum):
     TRACE = "trace"
     FIGURE = "figure"
     QUESTION = "question"
-    """A page that begins with what is typed and hides what becomes of it, for a class that is to guess."""
+    """A page for a classroom exercise, which shows the commands and hides the outcome."""
 
 
 ALL = tuple(form for form in Form if form is not Form.QUESTION)
-"""What is made where nobody asks for less."""
+"""The default formats."""
 
 
 MISSING = "figures need matplotlib; install it with 'python -m pip install matplotlib'"
 
 
 def can_draw() -> bool:
-    """Whether matplotlib is there; asked without importing it."""
+    """Return whether matplotlib is installed, without importing it."""
     try:
         return find_spec("matplotlib") is not None
-    except ValueError:  # it was put out of reach: there, and None
+    except ValueError:  # the import is blocked by None in sys.modules
         return False
 
 
 def files(verdicts: Sequence[Verdict], forms: Collection[Form]) -> dict[str, bytes]:
-    """The reports by the names of their files; JUnit is one file for all, and so is the index of several pages."""
+    """Return the reports by file name. All runs share one JUnit file, and several pages get an index."""
     found: dict[str, bytes] = {}
     made: dict[str, list[str]] = {}
     for name, verdict in zip(_names(verdicts), verdicts, strict=True):
@@ -61,7 +61,7 @@ def files(verdicts: Sequence[Verdict], forms: Collection[Form]) -> dict[str, byt
         made[name] = [*of_one]
         found |= of_one
     if Form.PAGE in forms and len(verdicts) > 1:
-        from failsim.report.page import index  # noqa: PLC0415 - what is not asked for is not imported
+        from failsim.report.page import index  # noqa: PLC0415 - import only the requested formats
 
         pages = {f"{name}.html": verdict for name, verdict in zip(made, verdicts, strict=True)}
         others = {f"{name}.html": [each for each in names if each not in pages] for name, names in made.items()}
@@ -74,7 +74,7 @@ def files(verdicts: Sequence[Verdict], forms: Collection[Form]) -> dict[str, byt
 
 
 def write(folder: Path, reports: dict[str, bytes]) -> list[Path]:
-    """Put the files into the folder, which is made if need be. Raises OSError; what is there then is whole."""
+    """Write the files, creating the folder if necessary. On OSError, no partial file remains."""
     folder.mkdir(parents=True, exist_ok=True)
     for path in (folder / name for name in reports):
         if path.is_dir():
@@ -96,7 +96,7 @@ def write(folder: Path, reports: dict[str, bytes]) -> list[Path]:
 
 
 def legal(name: str) -> str:
-    """The name as NTFS takes it: without `<>:"/\\|?*` and control characters, dots and blanks at its end, devices."""
+    """Return a valid NTFS name: no reserved or control characters, no trailing dots or spaces, no device name."""
     kept = re.sub(r'[<>:"/\\|?*\x00-\x1f\x7f\ud800-\udfff]', "-", name)[:LONGEST].rstrip(". ")
     if not kept:
         return "scenario"
@@ -104,7 +104,7 @@ def legal(name: str) -> str:
 
 
 def _names(verdicts: Sequence[Verdict]) -> Iterator[str]:
-    """A name for each: that of its file, numbered where it comes again or would take another's place."""
+    """Yield each run's file name, with a number if the name is already taken."""
     taken = {"index", "junit"}
     for verdict in verdicts:
         name = stem = legal(PurePath(verdict.file.replace("\\", "/")).stem)
@@ -117,7 +117,7 @@ def _names(verdicts: Sequence[Verdict]) -> Iterator[str]:
 
 
 def _made(verdict: Verdict, form: Form) -> Iterator[tuple[str, bytes]]:
-    """Endings and contents of one run's files."""
+    """Yield the suffix and contents of each of one run's files."""
     match form:
         case Form.PAGE:
             from failsim.report.page import page  # noqa: PLC0415

@@ -1,7 +1,7 @@
-"""Registry files on paper: what stands in one, and how two differ, a line a key or value.
+"""Prints the contents of a registry file, or the differences between two, with one line per key or value.
 
-In a terminal lines are wrapped to its width and coloured; elsewhere each stays one line, for grep. A path begins with
-a backslash in a hive, which does not know where it is mounted, and with HKLM in a `.reg` file.
+On a terminal, lines are wrapped and colored; otherwise they stay unwrapped, for grep. Paths start with HKLM in a `.reg`
+file, and with a backslash in a hive, whose mount point is unknown.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from failsim.registry.files import RegistryFile, differences, other_classes, wit
 from failsim.report.terminal import printable, say
 
 Line = tuple[str, str, int]
-"""Its text, its style, how far it is indented."""
+"""A line's text, style and indentation."""
 
 
 def show_file(file: RegistryFile, out: Console) -> None:
@@ -25,7 +25,7 @@ def show_file(file: RegistryFile, out: Console) -> None:
 
 
 def show_difference(before: RegistryFile, after: RegistryFile, out: Console) -> bool:
-    """What turns one into the other; whether there is anything."""
+    """Print the differences, and return whether there are any."""
     lines = [line for change in differences(before, after) for line in _change(change)]
     lines += [line for names, was, now in other_classes(before, after) for line in _classes(names, was, now)]
     _print(lines, out)

@@ -1,4 +1,4 @@
-"""The sentences of a ticket that were taken for talk: a guess on which the verdict rests, so every answer has them."""
+"""Reports the ticket sentences that were ignored as commentary. The verdict rests on that guess, so all formats do."""
 
 from __future__ import annotations
 
@@ -12,20 +12,20 @@ from failsim.history.account import Entry
 from failsim.report.terminal import say
 
 Talk = Mapping[int, str]
-"""What was taken for talk, by the line in which its paragraph begins."""
+"""The ignored text, by the first line of its paragraph."""
 
 NO_TALK: Talk = MappingProxyType({})
 TAKEN = "ignored as commentary"
 
 
 def without(talk: Talk, unresolved: Iterable[Entry]) -> dict[int, str]:
-    """The talk that stayed talk: a sentence becomes unresolved where an edit would be lost at its point in the run."""
+    """Drop the sentences that became unresolved because an edit at their point in the run would be lost."""
     lines = {each.location.main_line for each in unresolved}
     return {line: text for line, text in talk.items() if line not in lines}
 
 
 def show_talk(talk: Talk, out: Console) -> None:
-    """Each sentence whole: what counts may stand at its end."""
+    """Print each sentence in full, because the important part may be at its end."""
     if talk:
         say(out, "Ignored as commentary (if a line is a step, rewrite it as a command):", hang=2)
     for line, text in talk.items():
@@ -35,10 +35,10 @@ def show_talk(talk: Talk, out: Console) -> None:
 
 
 def talk_as_json(talk: Talk) -> dict[str, Any]:
-    """What a document has of it; nothing where there is none."""
+    """Return the JSON field for the ignored sentences; empty if there are none."""
     return {"taken_for_talk": [{"line": line, "text": text} for line, text in talk.items()]} if talk else {}
 
 
 def talk_as_lines(talk: Talk, file: str) -> Iterator[str]:
-    """`change.txt:3:1: note: ignored as commentary: ...`, as compilers write it."""
+    """Yield compiler-style lines, such as `change.txt:3:1: note: ignored as commentary: ...`."""
     return (f"{file}:{line}:1: note: {TAKEN}: {text}" for line, text in talk.items())

@@ -1,8 +1,8 @@
-"""Verdicts as JUnit XML, which every CI service shows: a suite for each scenario, a case for each thing expected.
+"""Verdicts as JUnit XML, with a test suite for each scenario and a test case for each expectation.
 
-Form:   Jenkins' schema (junit-10.xsd), which the other services read as well.
-Holds:  a case that fails says what was expected and found, and tells the story of the writes concerned.
-Never:  a duration. Simulated time is no duration of a test, and the clock on the wall is none of a run's.
+Format:   the Jenkins schema (junit-10.xsd), which other CI services also read.
+Holds:    a failing case gives the expected and actual result, and explains the affected writes.
+Never:    a duration. Simulated time is not the test's duration, and wall-clock time is not the run's.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ EVERY_STEP = "every step is run"
 
 
 def junit(verdicts: Iterable[Verdict]) -> bytes:
-    """The file, as UTF-8."""
+    """Return the XML file as UTF-8."""
     root = ElementTree.Element("testsuites", name="failsim")
     cases = failures = 0
     for verdict in verdicts:
@@ -67,12 +67,12 @@ def _suite(verdict: Verdict) -> ElementTree.Element:
 
 
 def _class(verdict: Verdict) -> str:
-    """What the services group by: the name of the scenario's file."""
+    """Return the class name, by which CI services group tests: the scenario's file name."""
     return PurePath(verdict.file.replace("\\", "/")).stem or "scenario"
 
 
 def _cases(verdict: Verdict) -> dict[str, list[str]]:
-    """Each thing that is expected, and how it fails; first that every step is run."""
+    """Return the failures of each test case. The first case checks that every step ran."""
     expect = verdict.begin.expect
     labels = (*expect.writes, *(verdict.writes.labels if expect.changes is not None else ()))
     names = [f"{Subject.WRITES}: {label}" for label in labels]

@@ -1,6 +1,6 @@
-"""A loss map in the terminal: a picture of the plane of two windows, or a line of one, and its exact outlines below.
+"""Prints a loss map in the terminal: a character grid over one or two timing windows, then the exact regions.
 
-Each cell shows what becomes of a label's writes anywhere in it: the fate's letter, or `+` where there is more than one.
+Each cell shows the letter of the label's fate, or `+` if several fates occur in it.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ LETTERS = {
 DIRECTIONS = ("left to right", "bottom to top")
 
 MANY = 12
-"""More regions than this are for machines: `--json` has them."""
+"""The most regions that are listed. `--json` has all of them."""
 
 
 def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, overlapping: bool) -> None:

@@ -1,7 +1,8 @@
-"""A verdict as Markdown, for a ticket: what became of each write, who undid it, what to type instead, how to repeat it.
+"""A verdict as Markdown for a ticket: each write's fate, explanation and fix, and the replay command.
 
-Holds:  what a scenario brings along (titles, labels, names, values) is shown as it is and never read as Markdown or
-        HTML; commands stand in code blocks, whole, to be copied. CommonMark, with tables as code hosts know them.
+Format:   CommonMark with GitHub-style tables.
+Holds:    scenario text (titles, labels, names, values) is escaped, never interpreted as Markdown or HTML. Commands
+          appear unabridged in code blocks, for copying.
 """
 
 from __future__ import annotations
@@ -19,18 +20,17 @@ _SPECIAL = re.compile(r"([`*_\[\]<>|~#&$]|\\(?=[!-/:-@\[-`{-~]))")
 
 
 def markdown(verdict: Verdict) -> str:
-    """The ticket."""
     return "\n".join(_lines(verdict)) + "\n"
 
 
 def prose(text: str) -> str:
-    """The text so that Markdown shows just that; in one line."""
+    """Escape the text for Markdown and put it on one line."""
     shown = "".join(char if char.isprintable() else " " for char in text)
     return _SPECIAL.sub(r"\\\1", " ".join(shown.split()))
 
 
 def code(text: str) -> str:
-    """The text as code within a sentence."""
+    """Return the text as an inline code span."""
     shown = "".join(char if char.isprintable() else " " for char in text)
     fence = "`" * (_longest_run(shown) + 1)
     gap = " " if shown[:1] in ("`", " ") or shown[-1:] in ("`", " ") else ""
@@ -38,19 +38,18 @@ def code(text: str) -> str:
 
 
 def block(lines: tuple[str, ...]) -> Iterator[str]:
-    """Commands, a line each, to be copied."""
+    """Yield a fenced code block with these lines."""
     shown = ["".join(char if char.isprintable() else " " for char in line) for line in lines]
     fence = "`" * max(3, _longest_run("\n".join(shown)) + 1)
     yield from (fence, *shown, fence)
 
 
 def name_of(write: WriteVerdict) -> str:
-    """What people call a write: its label, and of several with one label which."""
+    """Return a write's display name: its label, or else its ID."""
     return f"write {write.id}" if write.label is None else account.source(write.label, write.location)
 
 
 def fate_of(write: WriteVerdict) -> str:
-    """Its fate, with the cause."""
     return f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
 
 

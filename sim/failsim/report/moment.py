@@ -1,6 +1,6 @@
-"""One moment of a run: what stands in the registry of each node and in each checkpoint, and who wrote it.
+"""A snapshot of a run: each node's registry and each checkpoint at one time, with the writes behind the values.
 
-Holds:    read off the history up to that time; what happened at that very time has happened.
+Holds:    it is computed from the history up to and including that time.
 """
 
 from __future__ import annotations
@@ -19,20 +19,20 @@ from failsim.registry import KeyPath, KeyTree, as_typed, physical
 from failsim.report.page.registries import roots
 
 ABSENT, UNCOVERED = "absent", ""
-"""How it is shown that a place has no such value, and that a checkpoint has no say in it."""
+"""The cell text for a missing value, and for a value that the checkpoint does not cover."""
 
 TOP = KeyPath(())
 
 
 class Entry(msgspec.Struct, frozen=True):
-    """What one place has of a value, as it is shown, and the writes whose data that is, by label."""
+    """A value in one registry or checkpoint, as displayed, and the labels of the writes that produced it."""
 
     shown: str
     writes: tuple[str, ...] = ()
 
 
 class Table(msgspec.Struct, frozen=True):
-    """The values of a key and of those below it, a row each: what every node has of them, then every checkpoint."""
+    """A key and its subkeys, with one row per value and a column for each node and then each checkpoint."""
 
     key: str
     nodes: tuple[str, ...]
@@ -55,7 +55,7 @@ class Moment:
         return f"<at {clock(self.at)}: {states}>"
 
     def _repr_html_(self) -> str:
-        from failsim.report.notebook import moment  # noqa: PLC0415 - for those who look at it
+        from failsim.report.notebook import moment  # noqa: PLC0415 - needed only for display
 
         return moment(self)
 
@@ -109,7 +109,7 @@ def _meet(one: KeyPath, other: KeyPath) -> bool:
 
 
 class _Seen:
-    """A place, and the key at which its tree begins."""
+    """A registry or image, and the key at the root of its tree."""
 
     def __init__(self, place: Place | Image | None, top: KeyPath) -> None:
         self.place = place

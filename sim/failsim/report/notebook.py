@@ -1,7 +1,6 @@
-"""Results as a notebook shows them: HTML that still reads well where a code host has taken the style away.
+"""Renders verdicts, checks, sweeps and loss maps as HTML for notebooks. It stays readable if a host strips the styles.
 
-Made from verdicts and from the JSON documents of checks, sweeps and loss maps.
-Never:    text of a scenario becomes markup; what has no picture is spelled out (`legible`).
+Never:    scenario text becomes markup. Invisible characters are spelled out (`escape_invisible`).
 """
 
 from __future__ import annotations
@@ -25,11 +24,11 @@ Document = Mapping[str, Any]
 LEFT = ' style="padding-right: 1.5em; text-align: left"'
 
 MANY = 12
-"""More than this of one kind are counted."""
+"""The most items of one kind that are shown. The rest are counted."""
 
 
 def run(verdict: Verdict) -> str:
-    """A verdict: what became of each write, why, and what to type instead."""
+    """Render each write's fate, explanation and fix."""
     begin = verdict.begin
     seed = "" if begin.seed is None else f", seed {begin.seed}"
     parts = [_title(begin.scenario, f"profile {begin.profile}, policy {begin.policy}{seed}")]
@@ -45,12 +44,12 @@ def run(verdict: Verdict) -> str:
 
 
 def moment(now: Moment) -> str:
-    """The registries of every node and the checkpoints side by side; bold and ≠ where a node has something else."""
+    """Render the registries and checkpoints side by side. Values that differ from the checkpoint are bold, with ≠."""
     return "\n".join([f"<p><b>At {_text(clock(now.at))}</b></p>", *map(_side_by_side, now.tables)])
 
 
 def check(document: Document) -> str:
-    """What every schedule came to: fates with how many schedules, and what is other in the shortest."""
+    """Render each fate with its number of schedules and its simplest example."""
     every = "complete" if document["complete"] else "incomplete"
     parts = [_title(document["scenario"], f"Timings checked: {document['schedules']:,} ({every} search)")]
     parts += [_list(bounds(dict(document["bounds"])))]
@@ -68,7 +67,7 @@ def check(document: Document) -> str:
 
 
 def sweep(document: Document) -> str:
-    """What the seeds came to: shares with their intervals, and the first seed of each."""
+    """Render each fate with its share, its confidence interval and its first seed."""
     parts = [_title(document["scenario"], f"{document['seeds']:,} runs with random timing")]
     for label, swept in document["writes"].items():
         rows = (

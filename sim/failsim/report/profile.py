@@ -1,6 +1,6 @@
-"""A generation of the product, number by number with its source; or where the generations differ.
+"""Prints a profile's settings with their sources, or the differences between profiles.
 
-All of it is read off `failsim.cluster.profiles`: what is shown is what acts.
+The values come from `failsim.cluster.profiles`, so they are the ones that the simulation uses.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from failsim.scenario.times import format_time
 
 
 def show(profile: Profile, release: str | None, out: Console) -> None:
-    """Every number of one release, and who gives it."""
+    """Print every setting of one release, with its source."""
     generation = GENERATIONS[profile]
     named = release_of(profile, release)
     say(out, f"Profile {profile}, version {named} (available: {', '.join(generation.releases)})", style="bold")
@@ -36,7 +36,7 @@ def show(profile: Profile, release: str | None, out: Console) -> None:
 
 
 def differences(out: Console) -> None:
-    """What is not the same in every generation, each at the release that is meant where nobody names one."""
+    """Print the settings that differ between profiles, each at its default release."""
     generations = [*GENERATIONS.values()]
     table = Table(box=None, pad_edge=False)
     for heading in ("", *(f"{each.name} ({each.release})" for each in generations)):
@@ -57,7 +57,7 @@ TIMES, COUNTS, QUORUM = "Timers (set under timing:)", "Limits (set under timing:
 
 
 def chapters(generation: Generation) -> Iterator[tuple[str, dict[str, Number]]]:
-    """The numbers of a generation, by what a scenario sets them with."""
+    """Yield a profile's settings, grouped by the scenario key that sets them."""
     yield TIMES, generation.timers
     yield COUNTS, generation.counts
     yield QUORUM, generation.quorum

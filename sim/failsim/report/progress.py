@@ -1,4 +1,4 @@
-"""How far a long command is, on standard error, where that is a terminal."""
+"""Progress display for long commands, on standard error."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from failsim.report.terminal import console
 
 
 class _Rate(ProgressColumn):
-    """So many a second."""
+    """A column that shows items per second."""
 
     def __init__(self, what: str) -> None:
         super().__init__()
@@ -26,7 +26,7 @@ class _Rate(ProgressColumn):
 
 @contextmanager
 def drawn(what: str) -> Iterator[Callable[[int, int], None]]:
-    """A bar that is told (done, of); nothing where nobody watches."""
+    """Yield a callback (done, total) that updates a progress bar, or does nothing without a terminal."""
     if not sys.stderr.isatty():
         yield lambda _done, _of: None
         return
@@ -37,14 +37,14 @@ def drawn(what: str) -> Iterator[Callable[[int, int], None]]:
 
 
 LOGGED = 30.0
-"""Seconds from line to line where nobody watches but a log."""
+"""Seconds between progress lines when standard error is not a terminal."""
 
 
 @contextmanager
 def searching() -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], None], Callable[[int, int], None]]]:
-    """What a search has found so far: told of (label, fate) as they are found, and of (schedules, ways left).
+    """Yield two callbacks for a search: one for the (label, fate) pairs found, one for (schedules done, remaining).
 
-    A line that changes on a terminal; elsewhere a line every half minute, so that what is quick says nothing.
+    A terminal gets one updating line. A log gets a line every 30 seconds, so a quick search prints nothing.
     """
     found: dict[str, dict[str, None]] = {}
     last = time.monotonic()

@@ -1,6 +1,6 @@
-"""The regions of a loss map as they are shown: their corners in a picture, their bounds in words.
+"""Converts the regions of a loss map to polygons for pictures, and to conditions in words.
 
-Units:    seconds; a region is a convex polygon in the plane of one or two windows, of height 1 where there is one.
+Units:    seconds. A region is a convex polygon over one or two windows; with one window, its height is 1.
 """
 
 from __future__ import annotations
@@ -13,16 +13,16 @@ from failsim.judge.wording import choice, seconds
 
 Point = tuple[float, float]
 Region = Mapping[str, Any]
-"""One of those in the document of `failsim check --map --json`."""
+"""One region in the output of `failsim check --map --json`."""
 
 ANYWHERE = "anywhere on the map"
 
 FAR = 1e9
-"""Seconds beyond which a bound is none."""
+"""A bound beyond this many seconds counts as infinite."""
 
 
 def corners(region: Region, names: Sequence[str]) -> list[Point]:
-    """Its box, cut by how far apart (or how much together) the two windows are; `names` are those of the windows."""
+    """Return the region's box, clipped by its bounds on the difference or sum of the windows in `names`."""
     (left, right), *others = (region["bounds"][name] for name in names)
     low, high = others[0] if others else (0.0, 1.0)
     found: list[Point] = [(left, low), (right, low), (right, high), (left, high)]
@@ -35,7 +35,7 @@ def corners(region: Region, names: Sequence[str]) -> list[Point]:
 
 
 def _cut(found: Sequence[Point], across: float, up: float, most: float) -> list[Point]:
-    """The part of a convex polygon in which `across * x + up * y` is at most that."""
+    """Clip a convex polygon to the half-plane `across * x + up * y <= most`."""
     kept: list[Point] = []
     for (x, y), (next_x, next_y) in zip(found, [*found[1:], *found[:1]], strict=True):
         here, there = across * x + up * y - most, across * next_x + up * next_y - most
@@ -48,12 +48,12 @@ def _cut(found: Sequence[Point], across: float, up: float, most: float) -> list[
 
 
 def window(name: str) -> str:
-    """`step/2/1`, the choice of when a step happens, as people call it."""
+    """Return the readable name of a window, such as `step 2` for `step/2/1`."""
     return choice(name)
 
 
 def words(region: Region, loss_map: Mapping[str, Any] | None = None) -> str:
-    """Its bounds as conditions. With the map's document, steps are named and bounds that add nothing are left out."""
+    """Describe the bounds as conditions. With the map's document, name the steps and omit redundant bounds."""
     axes: list[Mapping[str, Any]] = [
         loss_map["axes"][name] if loss_map else {"name": window(name), "instant": False} for name in region["bounds"]
     ]

@@ -30,7 +30,7 @@ ADVISED = 3
 
 @dataclass(frozen=True, kw_only=True)
 class Context:
-    """What is shown with a result, and how.
+    """The display options and extra information for a result.
 
     `conditions`: the owners on which a pass depends. `recommended`: the fix, which replaces each write's advice.
     `pace`: the time between lines, in words; empty for a script that runs without pauses.

@@ -1,4 +1,4 @@
-"""A sweep in the terminal: for each label what became of its writes, how often, and the way back to the first."""
+"""Prints the result of `failsim sweep`: how often each label had each fate, and the first seed for each."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def _causes(causes: Document, out: Console) -> None:
 
 
 def percent(share: float) -> str:
-    """A percentage with as many digits as tell it from 0 and from 100."""
+    """Format a percentage with enough digits to distinguish it from 0 and 100."""
     if share in (0.0, 1.0):
         return f"{share:.0%}"
     digits = 1

@@ -1,7 +1,7 @@
-"""A verdict in the terminal: a timeline with a lane for each node and the quorum disk, then each write's story.
+"""Prints a verdict in the terminal: a timeline with a lane for each node and the quorum disk, then each write.
 
-Fits the width it is given, down to 40 columns; plain ASCII where the output's encoding lacks a character; colours
-only where rich finds a terminal (NO_COLOR is honoured by it).
+The output fits any width from 40 columns, and falls back to ASCII if the encoding lacks a character. It is colored
+only if rich detects a terminal and NO_COLOR is not set.
 """
 
 from __future__ import annotations
@@ -37,10 +37,10 @@ STYLES = {
 }
 
 QUORUM, SHARED = "quorum disk", "cluster"
-"""The lane of what belongs to no node: named for the disk, or where votes are counted for all that members share."""
+"""The name of the lane for events without a node: the disk, or the cluster if quorum is vote-based."""
 NOBODYS = ""
 NARROW = 64
-"""Below so many columns lanes become words: there is no room for one beside the other."""
+"""Below this many columns, the timeline is a list instead of lanes."""
 
 CELL = 1_000
 """The timeline shows this many characters of a command or value."""
@@ -48,17 +48,17 @@ CELL = 1_000
 
 class _Console(Console):
     def on_broken_pipe(self) -> None:
-        """Whoever read us has read enough: rich would end with status 1, which says that an expectation fails."""
+        """Re-raise, because rich would exit with code 1, which means that an expectation failed."""
         raise BrokenPipeError
 
 
 def console(file: IO[str] | None = None, *, width: int | None = None, stderr: bool = False) -> Console:
-    """A console that wraps nothing it should not and writes no character that the output cannot show."""
+    """Return a console without markup, emoji or automatic highlighting."""
     return _Console(file=file, width=width, stderr=stderr, highlight=False, emoji=False, markup=False, soft_wrap=False)
 
 
 def signs(out: Console) -> dict[str, str]:
-    """The few characters beyond ASCII that we like, or what stands for them."""
+    """Return the Unicode symbols, or ASCII replacements if the output's encoding lacks them."""
     nice = {"bar": "│", "dot": "●", "bullet": "•", "ok": "✓", "bad": "✗", "arrow": "→", "rule": "─"}
     plain = {"bar": "|", "dot": "*", "bullet": "-", "ok": "+", "bad": "x", "arrow": "->", "rule": "-"}
     try:
@@ -69,7 +69,7 @@ def signs(out: Console) -> dict[str, str]:
 
 
 def tell(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
-    """What happened: title, timeline, writes, anomalies, and what is not online at the end."""
+    """Print the title, timeline, writes, anomalies, and the resources that are not online at the end."""
     say(out, verdict.begin.scenario, style="bold")
     say(out, subtitle(verdict), style="dim")
     out.print()
@@ -94,7 +94,7 @@ def end_state(verdict: Verdict) -> Iterator[str]:
 
 
 def subtitle(verdict: Verdict) -> str:
-    """Where the verdict comes from, in one line."""
+    """Summarize the run's file and settings in one line."""
     begin = verdict.begin
     seed = "" if begin.seed is None else f", seed {begin.seed}"
     file = f"{verdict.file}: " if verdict.file else ""
@@ -113,7 +113,7 @@ def show_conditions(conditions: Iterable[OwnerCondition], out: Console, *, passe
 
 
 def say(out: Console, text: str, *, style: str = "", indent: int = 0, hang: int = 0) -> None:
-    """A paragraph, wrapped to the width, in characters that the output has; `hang` indents all lines but the first."""
+    """Print a wrapped paragraph in the output's encoding. `hang` indents all lines but the first."""
     text = printable(text, out)
     width = max(20, out.width - indent)
     lines = _wrapped(text, width - hang)
@@ -123,14 +123,14 @@ def say(out: Console, text: str, *, style: str = "", indent: int = 0, hang: int 
 
 
 def command(out: Console, text: str, *, indent: int = 6) -> None:
-    """A command on a line of its own, never wrapped: it is there to be copied."""
+    """Print a command without wrapping, so that it can be copied."""
     out.print(Text(" " * indent + printable(text, out), style="bold cyan"), soft_wrap=True)
     if printable(text, out).split() != text.split():
         say(out, "Do not copy the line above: this console cannot show it exactly. Use --json.", indent=indent)
 
 
 def printable(text: str, out: Console) -> str:
-    """The text in characters that the output's encoding has; others as `?`."""
+    """Replace characters that the output's encoding lacks with `?`, and unprintable ones with spaces."""
     encoding = out.encoding or "ascii"
     try:
         text.encode(encoding)
@@ -151,11 +151,11 @@ def _wrapped(text: str, width: int) -> list[str]:
 
 
 _SEAM = re.compile(r"(?<=[\\/:.,=-])")
-"""Behind what a word too long for its lane may end: a key's path behind a backslash, a cmdlet behind its verb."""
+"""The points where a long word may break, such as after a path's backslash or a cmdlet's hyphen."""
 
 
 def _folded(text: str, width: int) -> Iterator[str]:
-    """The lines of a text in a lane; a word that is longer than the lane goes on in the next line."""
+    """Wrap text to a lane's width, breaking words that are too long."""
     line = ""
     for word in text.split(" "):
         joined = f"{line} {word}".lstrip()
@@ -179,14 +179,14 @@ def _folded(text: str, width: int) -> Iterator[str]:
 
 
 def writes(found: Collection[WriteVerdict], out: Console) -> None:
-    """Each write with its fate, its story and what to do instead."""
+    """Print each write with its fate, explanation and fix."""
     shared = Counter(write.label for write in found)
     for write in found:
         _write(write, _name(write, shared), out)
 
 
 def _name(write: WriteVerdict, shared: Counter[str | None]) -> str:
-    """Its label; where several writes have the same, which of them it is."""
+    """Return the write's label, plus its value or key if other writes share the label."""
     if write.label is None:
         return f"write {write.id}"
     name = account.source(write.label, write.location)
@@ -207,7 +207,7 @@ def _write(write: WriteVerdict, name: str, out: Console) -> None:
     out.print(head, soft_wrap=True)
     for sentence in write.why:
         say(out, f"{sign['bullet']} {sentence}", indent=2, hang=2)
-    if write.advice or write.fate not in (Fate.LOST, Fate.STRANDED):  # the story of those ends with the fix
+    if write.advice or write.fate not in (Fate.LOST, Fate.STRANDED):  # their explanation ends with the fix
         advice(write, out, indent=4)
     out.print()
 
@@ -226,7 +226,7 @@ def advice(write: WriteVerdict, out: Console, *, indent: int = 2) -> None:
 
 
 def timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
-    """What happened, a lane for each node and the quorum disk; in a narrow terminal one line each.
+    """Print the events in a lane for each node and the quorum disk, or as a list if the terminal is narrow.
 
     `verbose` adds membership and witness events, and the version numbers of checkpoints.
     """
@@ -264,7 +264,7 @@ def timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
 
 
 def _rows(history: Sequence[AnyEvent], fates: dict[int, Fate], *, verbose: bool) -> Iterator[tuple[int, str, str, str]]:
-    """Time, lane (`NOBODYS`: no node's), text and style of what is worth a line."""
+    """Yield the time, lane (`NO_NODE` for the shared lane), text and style of each displayed event."""
     alike = Counter(_kind(event, fates) for event in history if isinstance(event, events.Write))
     followed = {cause for event in history for cause in event.because}
     followed |= {event.command for event in history if isinstance(event, events.Write)}
@@ -281,7 +281,7 @@ def _rows(history: Sequence[AnyEvent], fates: dict[int, Fate], *, verbose: bool)
         if told is not None:
             text, style, lane = told
             yield event.at, event.node or NOBODYS if lane is None else lane, text, style
-        if isinstance(event, events.Command) and event.status == 0 and event.id not in followed:  # it only asked
+        if isinstance(event, events.Command) and event.status == 0 and event.id not in followed:  # a query
             answer = [" ".join(line.split()) for line in event.output.splitlines() if line.strip(" -")]
             more = [f"and {len(answer) - MANY:,} more lines"] if len(answer) > MANY else []
             for line in (*answer[:MANY], *more):
@@ -289,7 +289,7 @@ def _rows(history: Sequence[AnyEvent], fates: dict[int, Fate], *, verbose: bool)
 
 
 def _called(history: Sequence[AnyEvent]) -> dict[tuple[str, KeyPath], str]:
-    """What tells the checkpoints of a resource apart, where it has several: the key's name, or all of it."""
+    """Return a suffix that distinguishes each checkpoint of a resource with several: the key's name or path."""
     begin = history[0]
     assert isinstance(begin, events.Begin)
     places = [(each.resource, each.key) for each in begin.checkpoints]
@@ -306,7 +306,7 @@ def _called(history: Sequence[AnyEvent]) -> dict[tuple[str, KeyPath], str]:
 
 
 def _kind(event: events.Write, fates: dict[int, Fate]) -> tuple[int, Fate]:
-    """Many writes of one command that fare alike are worth one line."""
+    """Return the key that groups many writes of one command with the same fate into one line."""
     return event.command, fates[event.write]
 
 
@@ -322,7 +322,7 @@ def _told(
     *,
     verbose: bool,
 ) -> tuple[str, str, str | None] | None:
-    """What an event says in a lane, in which style, and in which lane if not its node's."""
+    """Return an event's text, its style, and its lane if that is not its node's; None to omit it."""
 
     def named(before: str, writes: tuple[int, ...]) -> str:
         return before + enumerated(list(dict.fromkeys(names[write] for write in writes))) if writes else ""

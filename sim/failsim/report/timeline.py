@@ -1,7 +1,7 @@
-"""A history as a picture's data: what stood where from when to when, and what led to what.
+"""The data for a timeline figure or trace: spans of states and writes, and arrows for saves and restores.
 
-Places:   the registry of each node, each checkpoint on the quorum disk.
-Holds:    read off the events alone, which the provenance ledger has filled; a span ends where the next begins.
+Places:   each node's registry, and each checkpoint on the quorum disk.
+Holds:    it uses only the events, as completed by the provenance ledger. A span ends where the next begins.
 Units:    times are integer microseconds of simulated time.
 """
 
@@ -21,7 +21,7 @@ Checkpoint = tuple[str, KeyPath]
 
 
 class Span(msgspec.Struct, frozen=True):
-    """What a row shows from `start` to `end`: a state of a resource or node, a version of an image."""
+    """A period in a row: a state of a resource or node, or a version of an image."""
 
     row: tuple[str, str]
     what: str
@@ -30,7 +30,7 @@ class Span(msgspec.Struct, frozen=True):
 
 
 class Stand(msgspec.Struct, frozen=True):
-    """A write stands in a node's registry; `until` is the event that ended it, None: it stands to the end."""
+    """The period in which a write is in a node's registry. `until`: the event that ended it, or None."""
 
     write: int
     node: str
@@ -41,7 +41,7 @@ class Stand(msgspec.Struct, frozen=True):
 
 
 class Arrow(msgspec.Struct, frozen=True):
-    """A save carries `writes` to the quorum disk, or a restore brings an image from there over a node's key."""
+    """A save of `writes` to the quorum disk, or a restore of an image over a node's key."""
 
     kind: str  # saved, restored, undone
     node: str
@@ -53,7 +53,7 @@ class Arrow(msgspec.Struct, frozen=True):
 
 
 class Mark(msgspec.Struct, frozen=True):
-    """A moment: a command, a fault, an entry in an event log, a save that failed."""
+    """A point in time: a command, a fault, an event log entry, or a failed save."""
 
     kind: str  # command, fault, event, save-failed
     node: str | None
@@ -62,7 +62,7 @@ class Mark(msgspec.Struct, frozen=True):
 
 
 class Timeline(msgspec.Struct, frozen=True):
-    """All of it. `states`: of resources by (node, resource); `nodes`: of nodes; `images`: of checkpoints."""
+    """A run's timeline. `states`: resource states by (node, resource). `images`: checkpoint versions."""
 
     title: str
     end: int
@@ -87,7 +87,6 @@ class Timeline(msgspec.Struct, frozen=True):
 
 
 def timeline(verdict: Verdict) -> Timeline:
-    """The picture's data of a run."""
     history, begin, end = verdict.history, verdict.begin, verdict.ended_at
     checkpoints = [(each.resource, each.key) for each in begin.checkpoints]
     checkpoints += [(each.resource, each.key) for each in history if isinstance(each, events.CheckpointAdded)]
@@ -107,7 +106,7 @@ def timeline(verdict: Verdict) -> Timeline:
 
 
 class _Rows:
-    """Rows of spans, each open until something else is shown there or nothing is."""
+    """Collects spans by row. A span stays open until its row changes or is cleared."""
 
     def __init__(self) -> None:
         self._open: dict[tuple[str, str], tuple[str, int]] = {}
@@ -190,7 +189,7 @@ def _images(history: tuple[AnyEvent, ...], begin: events.Begin, end: int) -> lis
 
 
 def _stands(history: tuple[AnyEvent, ...], end: int) -> Iterator[Stand]:
-    """From when to when each write stood in each node's registry."""
+    """Yield the period in which each write was in each node's registry."""
     standing: dict[tuple[int, str], int] = {}
 
     def ended(writes: tuple[int, ...], node: str | None, event: AnyEvent, undone: bool) -> Iterator[Stand]:

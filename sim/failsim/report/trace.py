@@ -24,7 +24,7 @@ QUORUM = "quorum disk"
 
 
 def trace(verdict: Verdict) -> bytes:
-    """The file, as UTF-8."""
+    """Return the trace file as UTF-8."""
     rows = _Rows(verdict.begin.nodes)
     found = list(_events(data_of(verdict), rows))
     document = {
@@ -36,19 +36,19 @@ def trace(verdict: Verdict) -> bytes:
 
 
 class _Rows:
-    """The numbers of processes and threads, given out in the order in which they are asked for."""
+    """Assigns process and thread IDs in order of first use."""
 
     def __init__(self, nodes: tuple[str, ...]) -> None:
         self._processes = {name: number for number, name in enumerate((*nodes, QUORUM), 1)}
         self._threads: dict[tuple[int, str], int] = {}
 
     def at(self, process: str, thread: str) -> dict[str, int]:
-        """Where an event belongs."""
+        """Return the `pid` and `tid` fields of an event."""
         pid = self._processes[process]
         return {"pid": pid, "tid": self._threads.setdefault((pid, thread), len(self._threads) + 1)}
 
     def names(self) -> Iterator[dict[str, Any]]:
-        """The events that name them, and keep their order."""
+        """Yield the metadata events that name and order the processes and threads."""
         for name, pid in self._processes.items():
             yield {"ph": "M", "name": "process_name", "pid": pid, "tid": 0, "args": {"name": name}}
             yield {"ph": "M", "name": "process_sort_index", "pid": pid, "tid": 0, "args": {"sort_index": pid}}
@@ -70,7 +70,7 @@ def _events(data: Timeline, rows: _Rows) -> Iterator[dict[str, Any]]:
         write = verdicts[stand.write]
         name = f"{write.label or 'write'} {write.id}: {write.value if write.value is not None else write.key}"
         story = {"fate": str(write.fate), "why": list(write.why), "advice": list(write.advice)}
-        # Writes overlap, and what overlaps on one thread is read as a call within a call: a thread for each.
+        # Overlapping events on one thread are displayed as nested calls, so each write gets its own thread.
         where = rows.at(stand.node, f"{REGISTRY}: {name}")
         yield {**_complete("write", f"{name} ({write.fate})", stand.start, stand.end, where), "args": story}
     for span in data.images:

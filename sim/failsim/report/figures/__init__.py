@@ -1,8 +1,9 @@
 """Figures for papers, slides and tickets: the timeline of a run, shares of outcomes, the loss map.
 
-Needs matplotlib, which is why nothing else here imports this package before a figure is asked for.
-Colours:  Okabe and Ito's, which colour-blind readers tell apart; each fate has a shape and its name as well.
-Units:    axes of time are in seconds, whatever their scale, so that more can be drawn into them.
+This package needs matplotlib, so other modules import it only when a figure is requested.
+
+Colors:   the colorblind-safe Okabe-Ito palette. Each fate also has a shape and a text label.
+Units:    time axes are in seconds at any scale, so that callers can draw into them.
 """
 
 from failsim.report.figures.canvas import HATCHES, as_png, as_svg, drawn, style

@@ -1,6 +1,6 @@
-"""What every figure stands on: our style, files of it, axes in and out, the fillings of the fates.
+"""Helpers for all figures: style, SVG and PNG export, axes, and the fill of each fate.
 
-Holds:    `as_svg` and `as_png` are functions of the figure: no date, no machine's fonts, no user's style.
+Holds:    `as_svg` and `as_png` depend only on the figure, not on the date, installed fonts or the user's style.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ STYLE = {
 
 @contextmanager
 def style(**more: Any) -> Iterator[None]:
-    """Matplotlib as it comes, in our style, whatever the user has set."""
+    """Apply matplotlib's defaults and failsim's style, ignoring the user's settings."""
     with mpl.rc_context():
         mpl.rcdefaults()
         mpl.rcParams.update({**STYLE, **more})
@@ -60,7 +60,7 @@ def style(**more: Any) -> Iterator[None]:
 
 
 def drawn(draw: Callable[[Axes], object], size: tuple[float, float]) -> Figure:
-    """A figure of its own, without pyplot and so without anybody's window; `size` in inches."""
+    """Return a standalone figure that needs neither pyplot nor a window. `size` is in inches."""
     figure = Figure(figsize=size, layout="constrained")
     FigureCanvasAgg(figure)
     draw(figure.add_subplot())
@@ -78,45 +78,45 @@ def as_png(figure: Figure) -> bytes:
 
 
 def saved(figure: Figure, kind: str, metadata: dict[str, str | None]) -> bytes:
-    """The figure as a file of that kind, with this in its metadata."""
+    """Return the figure as a file in the format `kind`."""
     out = io.BytesIO()
     with warnings.catch_warnings():
-        # A letter that the font lacks is drawn as a box, which is what the reader should see, and no warning.
+        # A missing glyph is drawn as a box, which is enough of a warning.
         warnings.filterwarnings("ignore", message="Glyph .* missing from font")
         figure.savefig(out, format=kind, bbox_inches="tight", metadata=metadata)
     return out.getvalue()
 
 
 def into(ax: Axes | None, size: tuple[float, float], draw: Callable[[Axes], Axes]) -> Axes:
-    """Draw into the axes, or where there are none into a pyplot figure of that size, with our letters."""
+    """Draw into `ax`, or if it is None into a new pyplot figure of this size with failsim's fonts."""
     if ax is not None:
         return draw(ax)
-    import matplotlib.pyplot as plt  # noqa: PLC0415 - which looks for a screen; with axes given nobody needs one
+    import matplotlib.pyplot as plt  # noqa: PLC0415 - it looks for a display, which given axes do not need
 
-    # Outside of the context: a notebook's backend, loaded with the first figure, sets what would be taken back there.
+    # Outside the context, which would undo the settings that a notebook's backend makes with its first figure.
     figure = plt.figure(figsize=size, layout="constrained")
     with mpl.rc_context({key: STYLE[key] for key in STYLE if key.startswith(("font", "axes", "hatch"))}):
         return draw(figure.add_subplot())
 
 
 def rank(fate: str) -> int:
-    """The order of fates; several that stand together (`kept+lost`) come last."""
+    """Return a fate's sort key. Combinations such as `kept+lost` come last."""
     return list(Fate).index(Fate(fate)) if fate in list(Fate) else len(Fate)
 
 
 def filling(fate: str) -> dict[str, str]:
-    """Colour and hatch of a fate; white where several stand together."""
+    """Return a fate's color and hatch. A combination of fates is white."""
     if fate not in list(Fate):
         return {"facecolor": "white", "hatch": "oo"}
     return {"facecolor": COLOURS[Fate(fate)], "hatch": HATCHES[Fate(fate)]}
 
 
 def shown(text: str) -> str:
-    """The text as it is: no character that cannot be drawn, and none that begins a formula."""
+    """Replace unprintable characters, and escape `$` so that it does not start a formula."""
     return "".join(char if char.isprintable() else " " for char in text).replace("$", r"\$")
 
 
 def wrapped(text: str, width: int) -> str:
-    """In lines of about the same length."""
+    """Wrap the text into lines of similar length."""
     lines = -(-len(text) // width)
     return fill(shown(text), max(width * 2 // 3, len(text) // lines + 8))

@@ -1,4 +1,4 @@
-"""The loss map: which fate a write has, depending on when one thing happens, or two."""
+"""Draws the loss map: a write's fate as a function of one or two timings."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
 
 
 class Region(msgspec.Struct, frozen=True):
-    """Where a write has one fate (or several together: `kept+lost`): corners (x, y) in seconds.
+    """A region with one fate, or a combination such as `kept+lost`. Corners are (x, y) in seconds.
 
-    Of a map with one axis the y of a corner says nothing.
+    On a map with one axis, y is ignored.
     """
 
     fate: str
@@ -30,9 +30,9 @@ class Region(msgspec.Struct, frozen=True):
 def loss_map(
     regions: Sequence[Region], ax: Axes | None = None, *, x: str, y: str | None = None, title: str = ""
 ) -> Axes:
-    """Draw which fate a write has, depending on one moment (`x`) or two; the names of the axes say which.
+    """Draw a write's fate as a function of one timing (`x`) or two (`x` and `y`), which name the axes.
 
-    With two, a region is seen through another that lies upon it; with one, each fate has a row of its own.
+    With two axes, regions are translucent so that overlaps show. With one, each fate has its own row.
     """
     names = list(dict.fromkeys(region.name for region in sorted(regions, key=lambda region: rank(region.fate))))
     size = MAP_SIZE if y else (STRIP_WIDTH, 0.8 + 0.3 * len(names))
@@ -78,7 +78,7 @@ def _draw_strips(regions: Sequence[Region], names: Sequence[str], ax: Axes) -> N
 
 
 def _spans(regions: Sequence[Region], name: str) -> list[tuple[float, float]]:
-    """From where to where the regions of that name reach; those that touch, to the microsecond, are one."""
+    """Return the intervals of the regions with this name, merging those within a microsecond of each other."""
     found: list[tuple[float, float]] = []
     ends = [[corner[0] for corner in region.corners] for region in regions if region.name == name]
     for left, right in sorted((min(each), max(each)) for each in ends):

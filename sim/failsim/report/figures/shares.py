@@ -1,4 +1,4 @@
-"""Shares of outcomes: how often each labelled write met each fate."""
+"""Draws a bar chart of how often each labeled write had each fate."""
 
 from __future__ import annotations
 
@@ -11,16 +11,17 @@ from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
 
 
 def outcome_shares(writes: Mapping[str, Any], ax: Axes | None = None, *, unit: str = "run", title: str = "") -> Axes:
-    """Draw how often each labelled write met each fate: of runs with 95 % intervals, of schedules as they were counted.
+    """Draw how often each labeled write had each fate: with 95% confidence intervals for runs, exactly for schedules.
 
-    `writes`: what `failsim sweep --json` has under that name (label, `fates`, fate, `count`, `share`, `ci95`); where
-    there is no `ci95` the share is no estimate. `unit`: what was counted.
+    `writes`: that key of `failsim sweep --json` (label, `fates`, fate, `count`, `share`, `ci95`). A share without
+              `ci95` is
+    not an estimate. `unit`: what was counted.
     """
     return into(ax, shares_size(writes), lambda ax: _draw_shares(writes, ax, unit, title))
 
 
 def shares_size(writes: Mapping[str, Any]) -> tuple[float, float]:
-    """Inches for so many labels and fates."""
+    """Return the figure size in inches for these labels and fates."""
     rows = sum(len(found["fates"]) + 1.5 for found in writes.values())
     return 6.0, 0.75 + 0.21 * rows
 

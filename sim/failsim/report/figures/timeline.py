@@ -1,4 +1,4 @@
-"""The timeline of a run: states of resources on their nodes, saves and restores, and what became of the writes."""
+"""Draws the timeline of a run: resource states by node, saves, restores and the fates of the writes."""
 
 from __future__ import annotations
 
@@ -44,13 +44,13 @@ STATES: dict[str, dict[str, Any]] = {
 }
 
 LONGEST = 12
-"""So many commands and faults are spelled out below a timeline; the others are counted."""
+"""The most commands and faults that are listed below a timeline. The rest are counted."""
 
 
 def timeline(verdict: Verdict, ax: Axes | None = None, *, linear: bool = False) -> Axes:
     """Draw the run's timeline into `ax`, or into a new pyplot figure, and return the axes.
 
-    Quiet spans are drawn shorter than they were, `linear` ones are not. The axis is in seconds either way.
+    Idle periods are compressed unless `linear` is true. The axis is in seconds either way.
     """
     data = data_of(verdict)
     return into(ax, timeline_size(data), lambda ax: draw_timeline(data, ax, linear=linear))
@@ -71,16 +71,16 @@ def thumbnail(data: Timeline, mark: str) -> bytes:
         svg = saved(figure, "svg", {"Date": None, "Creator": None, "Identifier": mark})
         svg = svg.replace(b"'DejaVu Sans'", b"'DejaVu Sans', sans-serif")
         svg = svg.replace(b"'DejaVu Sans Mono'", b"'DejaVu Sans Mono', monospace")
-        return re.sub(rb"\s*\n\s*(?=[^<\s])", b" ", svg).strip() + b"\n"  # a tag a line: it is committed
+        return re.sub(rb"\s*\n\s*(?=[^<\s])", b" ", svg).strip() + b"\n"  # one tag per line, for diffs
 
 
 def timeline_size(data: Timeline) -> tuple[float, float]:
-    """Inches that let everything be read: the width of two columns of a paper, the height of the rows."""
+    """Return the figure size in inches: two columns of a paper wide, and high enough for all rows."""
     return 7.2, 1.0 + 0.24 * _Layout(data).height + 0.14 * min(len(_numbered(data)), LONGEST + 1)
 
 
 class _Group:
-    """Writes of one label that stand in one registry for the same time: drawn as one line."""
+    """Writes with one label that are in one registry for the same period. They are drawn as one line."""
 
     def __init__(self, stand: Stand, write: WriteVerdict) -> None:
         self.stand = stand
@@ -98,7 +98,7 @@ class _Group:
 
 
 class _Layout:
-    """Which row is where, from above: commands; each node with its writes and its resources; the quorum disk."""
+    """The rows' positions, from the top: commands, each node's writes and resources, and the quorum disk."""
 
     def __init__(self, data: Timeline) -> None:
         self.data = data
@@ -146,7 +146,7 @@ class _Layout:
         return list(found.values())
 
     def line_of(self, write: int, node: str, at: int) -> float | None:
-        """The height of the line on which a write stands (or stood until now) in a node's registry."""
+        """Return the y position of a write's line in a node's registry at this time, if it has one."""
         for stand in self.data.stands:
             if (stand.write, stand.node) == (write, node) and stand.start <= at <= stand.end:
                 return self.lines[write, node, stand.start]
@@ -180,7 +180,7 @@ def draw_timeline(data: Timeline, ax: Axes, *, linear: bool = False, words: bool
 
 
 def _scale_time(data: Timeline, ax: Axes, *, linear: bool) -> None:
-    """Seconds; each span between two moments as wide as the logarithm of its length, and linear within."""
+    """Set a piecewise linear time axis on which each interval's width grows with the log of its duration."""
     knots = np.array([moment / 1e6 for moment in data.moments])
     if linear:
         places = knots
@@ -203,7 +203,7 @@ def _scale_time(data: Timeline, ax: Axes, *, linear: bool) -> None:
 
 
 def _spread(data: Timeline, places: Mapping[float, float], apart: float) -> list[float]:
-    """The moments that get a label: what matters most first, none too near to another."""
+    """Choose the tick labels by priority, keeping them at least `apart` from each other."""
     ranked = [0.0, data.end / 1e6]
     ranked += [write.at / 1e6 for write in data.writes]
     ranked += [stand.end / 1e6 for stand in data.stands if stand.undone]
@@ -269,7 +269,7 @@ def _box(ax: Axes, start: int, end: int, y: float, look: Mapping[str, Any]) -> N
 
 
 def _fitted(ax: Axes, start: float, end: float, y: float, text: str, *, short: str = "", **how: Any) -> None:
-    """The text in a span that has room for it, the short one where it has not, else none."""
+    """Draw `text` in the span if it fits, or else `short` if that fits."""
     places = ax.transData.transform([(start, y), (end, y)])[:, 0]
     room = (places[1] - places[0]) / ax.figure.dpi * 72 - 4  # points
     for words in (text, short):
@@ -280,7 +280,7 @@ def _fitted(ax: Axes, start: float, end: float, y: float, text: str, *, short: s
 
 
 def _draw_arrow(arrow: Arrow, layout: _Layout, ax: Axes) -> None:
-    """From the write to the image that holds it; from the image to the registry, or to the write that it undoes."""
+    """Draw a save from write to image, or a restore from image to registry or to the reverted write."""
     resource, key = arrow.checkpoint
     image = layout.rows[resource, str(key)] - 0.38
     verdicts = {write.id: write for write in layout.data.writes}
@@ -313,7 +313,7 @@ def _draw_arrow(arrow: Arrow, layout: _Layout, ax: Axes) -> None:
 
 
 def _draw_writes(layout: _Layout, ax: Axes) -> None:
-    """A line for as long as a write stands in a registry, its mark where it was made, a cross where it was undone."""
+    """Draw a line for each write's lifetime, with a marker at its start and a cross where it is reverted."""
     for group in layout.groups:
         stand, write = group.stand, group.write
         y, colour = layout.lines[stand.write, stand.node, stand.start], COLOURS[write.fate]
@@ -338,7 +338,7 @@ def _draw_writes(layout: _Layout, ax: Axes) -> None:
 
 
 def _label(ax: Axes, at: float, y: float, text: str, **how: Any) -> None:
-    """The text above a line's beginning; it ends there where it would leave the picture."""
+    """Draw the text above the start of a line, right-aligned if it would leave the figure."""
     left = ax.transAxes.inverted().transform(ax.transData.transform((at, y)))[0]
     leaves = left + len(text) * 4.6 / 72 / ax.get_window_extent().width * ax.figure.dpi > 1
     ax.annotate(
@@ -360,7 +360,7 @@ def _numbered(data: Timeline) -> list[Mark]:
 
 
 def _draw_commands(data: Timeline, ax: Axes) -> None:
-    """Numbers at the top, and what they stand for below the axis."""
+    """Number the commands and faults at the top, and list them below the axis."""
     lines = []
     crowds: list[list[tuple[int, float, bool]]] = []
     for number, mark in enumerate(_numbered(data), 1):

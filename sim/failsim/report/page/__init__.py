@@ -1,16 +1,16 @@
-"""The web page of a run: one self-contained HTML file, made from a verdict and the history it judges.
+"""Web pages: each is one self-contained HTML file, built from verdicts and their histories.
 
-    page(verdict)                     the page of one run
-    comparison({"overwrite": one, "merge": other})    the same scenario under several settings, side by side
-    exploration(document, runs)       what a sweep or a check came to, with the runs that show each outcome
-    index(verdicts, reports)          a line for each run of a folder of pages, with links to them
-    write(text, path)                 any of them, as a file
+    page(verdict)                     one run
+    comparison({"overwrite": one, "merge": other})    one scenario under several settings, side by side
+    exploration(document, runs)       the result of a sweep or check, with an example run for each outcome
+    index(verdicts, reports)          links to the pages in a folder
+    write(text, path)                 save any of them
 
-Holds:  the file needs no network and makes no request; it opens from `file://`; equal verdicts give equal bytes.
-Never:  text of a scenario becomes markup, script or style: it travels as JSON, is set as text, and a
-        Content-Security-Policy lets nothing run but the page's own script, by its hash.
-Cut:    `places` (registries over time), `lanes` (the picture), `telling` (an event in words), `stories` (fates) and
-        `exploration` (shares, loss map) make plain data; `document` puts it into a page; `assets/` shows it.
+Holds:    the file makes no network request and opens from `file://`. Equal verdicts give equal bytes.
+Never:    scenario text becomes markup, script or style. It is embedded as JSON and set as text, and a
+          Content-Security-Policy allows only the page's own script, by its hash.
+Layout:   `registries`, `lanes`, `event_text`, `stories` and `exploration` produce plain data, `document` embeds it in a
+          page, and `assets/` displays it.
 """
 
 from failsim.report.page.document import comparison, exploration, page, write

@@ -1,6 +1,6 @@
-"""The page of an audit: the findings with their story and what to type, and what checkpoints hold.
+"""The web page of an audit: the findings with their explanations and fixes, and the checkpoint coverage.
 
-Holds:  plain HTML, readable where no script may run; what the next failover undoes stands first, and open.
+Holds:    plain HTML that is readable without scripts. Changes that the next failover reverts come first, expanded.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from failsim.report.page.escaping import legible
 from failsim.report.summary import WORDS, counted
 
 OPEN = 20
-"""So many findings of a kind are open at first; beyond that they are folded."""
+"""The findings of one kind start collapsed if there are more than this."""
 
 
 def audit_page(audit: Audit) -> str:
-    """One file, for whoever decides which settings are meant."""
+    """Return the audit as one HTML file."""
     passed, summary = verdict(audit)
     return filled(
         "audit.html",
@@ -88,7 +88,7 @@ def _items(lines: Iterable[str]) -> str:
 
 
 def _path(text: str) -> str:
-    """A key's path, which may go on in the next line behind a backslash."""
+    """Escape a key path, and allow a line break after each backslash."""
     return _text(text).replace("\\", "\\<wbr>")
 
 

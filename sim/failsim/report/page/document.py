@@ -1,7 +1,7 @@
-"""The page as one HTML file: data as JSON, assets in place, and a policy under which nothing else can run.
+"""Assembles a page as one HTML file: JSON data, inlined assets and a Content-Security-Policy.
 
-The skeleton, the style and the scripts are files of `assets/` in their own languages; the scripts run in the order of
-`SCRIPTS` within one function, so that they share names with each other and with nobody else.
+The templates, style sheet and scripts are in `assets/`. The scripts are concatenated in the order of `SCRIPTS` inside
+one function, so they share a private scope.
 """
 
 from __future__ import annotations
@@ -50,9 +50,9 @@ TITLE = '<h1 data-part="title"></h1>'
 
 
 def page(verdict: Verdict, *, guess: bool = False, before: str = "", heading: str = TITLE) -> str:
-    """The page of one run. `guess`: for a class that is to say first what becomes of the change.
+    """Return the page of one run. `guess`: hide the outcome, for a classroom exercise.
 
-    `before`: HTML that stands above the run. `heading`: the HTML of the page's headline.
+    `before`: HTML to insert above the run. `heading`: the HTML of the page's headline.
     """
     title = verdict.begin.scenario
     content = {"title": legible(title), "guess": guess, "runs": [_run("", verdict)]}
@@ -71,9 +71,9 @@ def comparison(verdicts: Mapping[str, Verdict]) -> str:
 def exploration(
     document: Mapping[str, Any], runs: Mapping[str, Verdict], *, loss_map: Mapping[str, Any] | None = None
 ) -> str:
-    """What a sweep or a check came to: its JSON document, and the runs that can be opened, by replay token.
+    """Return the page of a sweep or check, from its JSON document and the runs to include, by replay token.
 
-    `loss_map`: the JSON document of the map of one or two windows, which is drawn beside it.
+    `loss_map`: the JSON document of a map of one or two windows, which is drawn beside it.
     """
     content = {
         "title": legible(document["scenario"]),
@@ -84,7 +84,7 @@ def exploration(
 
 
 def write(text: str, path: str | Path) -> Path:
-    """The page as a file, and where it is. Raises OSError."""
+    """Write the page to a file and return its path. Raises OSError."""
     file = Path(path)
     file.write_text(text, encoding="ascii", newline="\n")
     return file
@@ -144,7 +144,7 @@ def _document(title: str, content: dict[str, Any], before: str = "", heading: st
 
 
 def filled(body: str, script: str, **parts: str) -> str:
-    """The document with a body, its parts, style and script, and the policy under which nothing else can run."""
+    """Fill in the page template with a body, its parts, the style, the script and the Content-Security-Policy."""
     style = asset("page.css")
     script = f'(() => {{\n"use strict";\n{script}}})();\n'
     policy = (
@@ -152,7 +152,7 @@ def filled(body: str, script: str, **parts: str) -> str:
         "base-uri 'none'; form-action 'none'"
     )
     given = {"policy": policy, "style": style, "script": script, **parts}
-    # In one pass: what a title or a value says in double braces is text, not a place.
+    # Substitute in one pass, so that double braces in a title or value are not treated as placeholders.
     skeleton = asset("document.html").replace("{{body}}", asset(body))
     text = re.sub(r"\{\{(\w+)\}\}", lambda found: given[found[1]], skeleton)
     return text.encode("ascii", "xmlcharrefreplace").decode("ascii")
@@ -167,7 +167,7 @@ def asset(name: str) -> str:
 
 
 def _embedded(content: object) -> str:
-    """JSON that may stand in a `script` element: no `<`, so neither `</script>` nor `<!--` can be in it."""
+    """Return JSON that is safe in a `script` element: without `<`, it cannot contain `</script>` or `<!--`."""
     text = json.dumps(content, ensure_ascii=True, separators=(",", ":"))
     return text.replace("<", "\\u003c").replace(">", "\\u003e").replace("&", "\\u0026")
 

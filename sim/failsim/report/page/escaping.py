@@ -1,7 +1,7 @@
-"""Text that can be shown: what has no picture, or changes how its neighbours are read, is spelled out.
+"""Makes invisible characters visible.
 
-A registry name may hold any character. Controls, format characters (which turn the direction of text, or take no room)
-and lone surrogates become `[U+202E]`, so that two names that differ look different.
+A registry name may contain any character. Control characters, format characters (such as direction overrides and
+zero-width ones) and lone surrogates are shown like `[U+202E]`, so that different names look different.
 """
 
 from __future__ import annotations
@@ -11,11 +11,11 @@ from unicodedata import category
 
 _SPELLED = ("Cc", "Cf", "Cs", "Zl", "Zp")
 _SUSPECT = re.compile(r"[^\x20-\x7e\xa1-\xac\xae-\u05ff]")
-"""What is worth a look; everything else is legible, and most text holds nothing but that."""
+"""A fast filter: matches all but the common visible characters."""
 
 
 def legible(text: str) -> str:
-    """The text, each character of it visible."""
+    """Replace each invisible character with its code point."""
     return _SUSPECT.sub(_shown, text)
 
 

@@ -1,7 +1,4 @@
-"""Every event in words, and the group under which people look for it.
-
-The sentence leaves out time and node, which the page shows beside it.
-"""
+"""Describes each event for the page's event list, and assigns it to a filter group."""
 
 from __future__ import annotations
 
@@ -15,7 +12,7 @@ from failsim.registry import as_typed
 
 
 class Group(StrEnum):
-    """What an event is, as the page's filter names it; the order is the filter's."""
+    """The categories of the page's event filter, in display order."""
 
     COMMANDS = "commands"
     WRITES = "writes"
@@ -28,7 +25,6 @@ class Group(StrEnum):
 
 
 def group(event: AnyEvent) -> Group:
-    """Where the filter puts it."""
     match event:
         case events.Command() | events.Completed() | events.PassedOver():
             return Group.COMMANDS
@@ -55,7 +51,7 @@ def group(event: AnyEvent) -> Group:
 
 
 def sentence(event: AnyEvent) -> str:
-    """What happened, in words."""
+    """Describe the event, without its time and node, which the page shows separately."""
     match event:
         case events.Begin(profile=profile, policy=policy):
             return f"The simulation starts: profile {profile}, policy {policy}"
@@ -184,7 +180,7 @@ def _changes(count: int) -> str:
 
 
 def _ids(writes: tuple[int, ...]) -> str:
-    """`write 3`, `writes 3, 4`; of many the first few and how many they are."""
+    """Return `write 3` or `writes 3, 4`. A long list is shortened."""
     shown = ", ".join(map(str, writes[:5]))
     more = f" and {len(writes) - 5} more" if len(writes) > 5 else ""
     return f"write{'s' if len(writes) > 1 else ''} {shown}{more}"

@@ -1,10 +1,9 @@
-"""What many runs came to, as the page shows it: shares of outcomes, the loss map, and which run shows an outcome.
+"""Page data for a sweep or check: shares of outcomes, the loss map, and an example run for each outcome.
 
-Read from the JSON documents of `failsim sweep`, `failsim check` and its map, so that any of them can be shown wherever
-it was made. A share of seeds is an estimate and has its interval; a number of schedules is exact, but a schedule stands
-for many runs, so that it is no share of anything.
+The input is the JSON of `failsim sweep`, `failsim check` or its map, so saved results work too. A share of seeds is an
+estimate with a confidence interval. A count of schedules is exact, but not a share: one schedule represents many runs.
 
-Units:    times of a map are microseconds, its outlines seconds: convex polygons in the plane of one or two windows.
+Units:    map times are microseconds; outlines are convex polygons over one or two windows, in seconds.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ Document = Mapping[str, Any]
 
 
 def explored(document: Document, loss_map: Document | None, runs: Sequence[str]) -> dict[str, Any]:
-    """As plain data; `runs` are the replay tokens of those that are in the page, in order."""
+    """Return the page data. `runs` are the replay tokens of the included runs, in order."""
     numbers = {token: number for number, token in enumerate(runs)}
     writes = document["writes"].items()
     tables = [
@@ -50,7 +49,7 @@ def _swept(document: Document) -> dict[str, Any]:
 
 
 def _checked(document: Document) -> dict[str, Any]:
-    """What is said of all schedules, and within what bounds."""
+    """Return a check's summary and bounds."""
     complete = document["complete"]
     return {
         "unit": "schedule",

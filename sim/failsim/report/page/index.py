@@ -1,6 +1,6 @@
-"""The index of a folder of pages: a line for each scenario with its verdict, and links to what there is of it.
+"""The index page of a report folder: one row per scenario, with its result and links to its reports.
 
-Holds:  plain HTML, so that it can be read where a server lets no script run (as Jenkins does); what fails stands first.
+Holds:    plain HTML that is readable where scripts are blocked, as in Jenkins. Failures come first.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from failsim.report.page.escaping import legible
 
 
 def index(verdicts: Mapping[str, Verdict], reports: Mapping[str, Sequence[str]]) -> str:
-    """The verdicts by the names of their pages; `reports`: the other files of each, by the same names."""
+    """Return the index page. `verdicts` and `reports` (each run's other files) are keyed by page name."""
     failed = sum(verdict.passed is False for verdict in verdicts.values())
     undecided = sum(verdict.passed is None for verdict in verdicts.values())
     title = f"{len(verdicts)} scenario{'s' * (len(verdicts) != 1)}, {failed} failed"
@@ -41,7 +41,7 @@ def _row(page: str, verdict: Verdict, others: Sequence[str]) -> str:
 
 
 def _outcome(verdict: Verdict) -> tuple[str, str]:
-    """As the page's style calls it, and in words."""
+    """Return the result's CSS class and text."""
     if verdict.failures:
         return "failed", "FAIL"
     if verdict.undecided:
@@ -53,7 +53,7 @@ def _outcome(verdict: Verdict) -> tuple[str, str]:
 
 
 def _sentence(verdict: Verdict) -> str:
-    """What is not as expected, or else what became of the writes."""
+    """Return the first failure, or else a summary of the writes."""
     if not verdict.failures:
         return in_a_line(verdict)
     first, *more = verdict.failures

@@ -1,4 +1,4 @@
-"""Tables that keep each thing once and name it by its number: what makes a hundred thousand events a small file."""
+"""Interning: stores each value once and refers to it by number, which keeps pages with many events small."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ T = TypeVar("T", bound=Hashable)
 
 
 class Interned(Generic[T]):
-    """Things in the order in which they were first asked for."""
+    """A table that numbers values in order of first use."""
 
     def __init__(self, *first: T) -> None:
         self._numbers: dict[T, int] = {}
@@ -17,9 +17,9 @@ class Interned(Generic[T]):
             self.number(each)
 
     def number(self, thing: T) -> int:
-        """Its number, from 0."""
+        """Return the value's number, from 0, adding the value if it is new."""
         return self._numbers.setdefault(thing, len(self._numbers))
 
     def all(self) -> list[T]:
-        """Every thing, each at its number."""
+        """Return the values, ordered by number."""
         return list(self._numbers)

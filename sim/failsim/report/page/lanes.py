@@ -1,10 +1,10 @@
-"""The picture: lanes for nodes, store and networks, their rows, the spans in them, and the arrows between events.
+"""Page data for the swimlane diagram: lanes, rows, spans and arrows.
 
-Lane:     a node, the store of the checkpoints, the networks; a list of rows.
-Row:      what has spans (states of a node, of a resource, versions of an image) or marks (commands, the registry).
-Arrow:    from cause to effect: a write into the save that first held it, a save into the restores of its image, a
-          restore (or a fallen hive) into the writes it undid, a write into those it replaced.
-Units:    events are positions in the history; a span runs from one event to another, exclusive.
+Lane:     a list of rows for a node, the checkpoint store, or the networks.
+Row:      shows spans (node states, resource states, image versions) or marks (commands, registry events).
+Arrow:    from cause to effect: from a write to the first save that contained it, from a save to its restores, from a
+          restore or reverted hive to the writes that it undid, and from a write to those that it replaced.
+Units:    events are positions in the history. A span excludes its end.
 """
 
 from __future__ import annotations
@@ -28,8 +28,6 @@ NETWORK_FAULTS = ("partition", "heal", "network-loss", "network-delay")
 
 
 class RowKind(StrEnum):
-    """What a row shows."""
-
     NODE = "node"
     COMMANDS = "commands"
     REGISTRY = "registry"
@@ -42,7 +40,7 @@ class RowKind(StrEnum):
 
 
 class Arrow(StrEnum):
-    """What one event does to another."""
+    """The effect of one event on another."""
 
     SAVE = "save"
     RESTORE = "restore"
@@ -62,11 +60,11 @@ def lanes(reading: Reading) -> dict[str, Any]:
 
 
 RowName = tuple[int, RowKind, str]
-"""A row: its lane, its kind, and what in the lane it is about."""
+"""Identifies a row by lane, kind and subject."""
 
 
 class _Picture:
-    """Rows by lane, what about, and their numbers: those of events and arrows point to them."""
+    """The diagram's rows. Events and arrows refer to them by number."""
 
     def __init__(self, reading: Reading) -> None:
         self.reading = reading
@@ -79,7 +77,7 @@ class _Picture:
         self._lay()
 
     def _lay(self) -> None:
-        """Every row, in the order in which they stand below each other."""
+        """Add all rows, from top to bottom."""
         last = len(self.reading.history) - 1
         for lane, node in enumerate(self.nodes):
             self._row((lane, RowKind.NODE, ""), "", _runs(self.reading.nodes[node].changes(-1), last))
@@ -107,7 +105,7 @@ class _Picture:
     # --- spans ------------------------------------------------------------------------------------------------------
 
     def _hosted(self, resource: str, node: str, last: int) -> list[tuple[int, int, str]]:
-        """The resource's states while it was this node's."""
+        """Return the resource's states while this node owned it."""
         states, hosts = self.reading.states[resource], self.reading.hosts[resource]
         turns = sorted({at for track in (states, hosts) for at, _ in track.changes(-1)})
         here = [(at, str(states.at(at)) if hosts.at(at) == node else "") for at in turns]
@@ -137,7 +135,7 @@ class _Picture:
         return _runs(versions, last)
 
     def _ailments(self, network: str, last: int) -> list[tuple[int, int, str]]:
-        """What is wrong with a network; a fault that names none is about all of them."""
+        """Return the spans of a network's faults. A fault that names no network affects all of them."""
         ailing: dict[str, str] = {}
         turns = [(0, CONNECTED)]
         for index, event in enumerate(self.reading.history):
@@ -153,7 +151,7 @@ class _Picture:
         return _runs(turns, last)
 
     def _members(self, last: int) -> list[tuple[int, int, str]]:
-        """Whom the nodes that are up take for the cluster; several clusters where they do not agree."""
+        """Return the membership according to the running nodes, with several views if they disagree."""
         views = dict.fromkeys(self.nodes, self.nodes)
         turns = [(0, ", ".join(self.nodes))]
         seen = False
@@ -209,7 +207,7 @@ class _Picture:
     # --- arrows -----------------------------------------------------------------------------------------------------
 
     def arrows(self) -> list[tuple[int, int, str, int, int]]:
-        """From event, to event, what it is, the write it is about (0: an image), and the row in which it begins."""
+        """Return each arrow as (from event, to event, kind, write or 0 for an image, starting row)."""
         reading = self.reading
         made = {write: index for write, (index, _) in reading.writes.items()}
         rows = [self.row_of(event) for event in reading.history]
@@ -238,7 +236,7 @@ class _Picture:
 
 
 def _runs(turns: list[tuple[int, Any]], last: int) -> list[tuple[int, int, str]]:
-    """Spans of equal words between the events at which they change."""
+    """Turn (event, text) changes into spans, merging neighbors with equal text."""
     spans: list[tuple[int, int, str]] = []
     for (at, found), (end, _) in zip(turns, [*turns[1:], (last, "")], strict=True):
         text = str(found)

@@ -1,6 +1,6 @@
-"""The page of a procedure, for whoever approves the change: a verdict on each line, the corrected text, assumptions.
+"""The review page of a procedure: a result for each line, the corrected script, the assumptions, and then the run.
 
-Below that stands the run, as on every page. Holds: plain HTML, readable where no script may run, and on paper.
+Holds:    plain HTML that is readable without scripts and in print.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ def procedure_page(
     conditions: Sequence[OwnerCondition] = (),
     recommended: str = "",
 ) -> str:
-    """`corrected`: the text that loses nothing, where this one does; `rests_on`: what was assumed and explored.
+    """Return the page. `corrected`: the fixed script, if this one loses a change. `rests_on`: assumptions and scope.
 
     `proved`: the combined result of the checks, if any. `conditions`: the owners on which a pass depends.
     `recommended`: what `--fix` does; it replaces each write's advice.
@@ -120,7 +120,7 @@ def _summary(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: Res
 
 
 def _told(verdict: Verdict) -> dict[int, _Mark]:
-    """What became of each line: the first of its worst outcomes. A called file counts at the line that calls it."""
+    """Return each line's first worst outcome. A called file counts at the line that calls it."""
     told: dict[int, _Mark] = {}
 
     def mark(location: Location | None, kind: str, outcome: str, why: str) -> None:
@@ -162,7 +162,7 @@ def _rows(lines: Sequence[str], told: dict[int, _Mark], talk: Talk) -> Iterator[
 
 
 def _marked(lines: Sequence[str], made: Sequence[str]) -> Iterator[str]:
-    """The corrected text, with what is not where it was marked."""
+    """Yield the corrected text, with new and moved lines highlighted."""
     for what, _, _, first, after in SequenceMatcher(None, lines, made, autojunk=False).get_opcodes():
         for line in made[first:after]:
             yield f"{_text(line)}\n" if what == "equal" else f"<ins>{_text(line)}</ins>\n"

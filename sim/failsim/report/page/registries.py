@@ -1,13 +1,11 @@
-"""The registries over time: what stands in every node and every checkpoint at the start, and what each event changes.
+"""Page data for the registries over time: the initial contents of each node and checkpoint, and each event's deltas.
 
-Place:    the registry of a node, its copy of the cluster database included; the image of a checkpoint; what the quorum
-          disk has of the cluster database.
-Cell:     a value of a key, or the key itself, that stands in some place below a key that matters: one that a
-          checkpoint covers or a write touches (the same choice as `registry` of `failsim run --json`).
-Section:  such a key that lies below no other, with the places that have a say in it; what is stored stands first, since
-          the nodes are compared with it.
-Holds:    a delta says what a cell of one place holds after an event, and which writes stand there; the page goes back
-          by what the delta before it said, so that moving in time costs what changes.
+Place:    a node's registry (including its cluster database), a checkpoint's image, or the quorum disk's database.
+Cell:     a value or key below a relevant key: one that a checkpoint covers or a write touches, as under `registry` in
+          `failsim run --json`.
+Section:  a topmost relevant key and the places that cover it. Stored copies come first, as the basis for comparison.
+Holds:    a delta gives one cell's data and writes in one place after an event. The page steps back with the previous
+          delta, so moving in time costs only as much as changes.
 Units:    events are positions in the history, from 0 for `begin`.
 """
 
@@ -26,22 +24,22 @@ from failsim.report.page.escaping import legible
 from failsim.report.page.interned import Interned
 
 ABSENT, PRESENT = 0, 1
-"""The numbers of what is no data: nothing is there; the key is there."""
+"""The value numbers for a missing item and for an existing key."""
 
 FULL = 2_000
-"""So many characters of a value are in the page; the history has them all."""
+"""The most characters of a value that the page includes. The history has all of them."""
 
 ImageName = tuple[str, KeyPath]
 Standing = tuple[int, ...]
 
 
 def registries(reading: Reading) -> dict[str, Any]:
-    """Places, sections, cells, values, what stands at the start, and the deltas, as plain data."""
+    """Return the places, sections, cells, values, initial contents and deltas as plain data."""
     return _Fold(reading).folded()
 
 
 class _Fold:
-    """Feeds the history to a ledger of its own and notes what moves."""
+    """Replays the history into a private ledger and records the changes."""
 
     def __init__(self, reading: Reading) -> None:
         self.history: Sequence[AnyEvent] = reading.history
@@ -104,7 +102,7 @@ class _Fold:
         images = [len(self.nodes) + at for at, (_, key) in enumerate(self.images) if root.covers(physical(key))]
         return {"key": legible(as_typed(root)), "places": [*images, *range(len(self.nodes))]}
 
-    # --- what stands, and what changes ------------------------------------------------------------------------------
+    # --- contents and deltas
 
     def _trees(self) -> list[tuple[int, KeyTree | None, KeyPath]]:
         """Each place with its tree now and the key at which that begins."""
@@ -139,7 +137,7 @@ class _Fold:
             self._delta(index, place, path, change.name, ABSENT if value is None else value)
 
     def _made(self, index: int, event: events.Write) -> None:
-        """A write of equal data changes no tree, but it stands there now."""
+        """Record a write of equal data, which changes no tree but becomes the cell's current write."""
         assert event.node is not None
         here = self.deltas[-1][0] == index if self.deltas else False
         for node in () if here else event.nodes or (event.node,):
@@ -172,10 +170,10 @@ class _Fold:
             self.rows.append((self.keys.number(legible(as_typed(path))), shown, section))
         return row
 
-    # --- what stands at the head of a place -------------------------------------------------------------------------
+    # --- column headings
 
     def _head(self, index: int) -> None:
-        """A place's heading at this event, where it has a new one."""
+        """Record a place's heading if this event changes it."""
         event = self.history[index]
         match event:
             case events.Begin():
@@ -200,7 +198,7 @@ class _Fold:
 
 
 def roots(reading: Reading) -> list[KeyPath]:
-    """The keys that matter and lie below no other that does."""
+    """Return the topmost keys that a checkpoint covers or a write touches."""
     wanted = {span.physical for span in reading.spans}
     wanted |= {event.key for _, event in reading.writes.values() if not event.rejected}
     roots: list[KeyPath] = []
@@ -211,7 +209,7 @@ def roots(reading: Reading) -> list[KeyPath]:
 
 
 def _shown(value: Value | int) -> list[str]:
-    """A value as people read it: its type, its short form, and the whole where that is longer."""
+    """Return a value's type, its short form, and its long form if that differs."""
     if not isinstance(value, Value):
         return ["", "present" if value == PRESENT else "absent"]
     short, whole = value.show(), value.show(FULL)

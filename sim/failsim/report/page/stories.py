@@ -1,7 +1,7 @@
-"""What became of every write, as the page tells it: fates for all of them, stories for as many as people read.
+"""Page data for the writes: the fate of each, and explanations for a limited number.
 
-Where there are more than `TOLD` writes, those of one label, fate and cause are told by their first; the page says how
-many they are and lists each of them with its fate, so nothing is left out but repetition.
+Above `MAX_EXPLAINED` writes, only the first few with the same label, fate and cause are explained. The page still
+counts all of them and lists each with its fate.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ from failsim.report.page.escaping import legible
 from failsim.report.page.interned import Interned
 
 TOLD = 500
-"""So many writes are each told whole."""
+"""Up to this many writes are all explained."""
 
 OF_A_KIND = 20
-"""Where there are more, so many of each kind."""
+"""Above that limit, the number of explained writes per label, fate and cause."""
 
 
 def stories(verdict: Verdict) -> dict[str, Any]:
@@ -53,7 +53,7 @@ def stories(verdict: Verdict) -> dict[str, Any]:
 
 
 def _name(write: WriteVerdict, shared: Counter[str | None]) -> str:
-    """Its label; where several writes have the same, which of them it is."""
+    """Return the write's label, plus its value or key if other writes share the label."""
     if write.label is None:
         return f"write {write.id}"
     if shared[write.label] == 1:

@@ -72,7 +72,7 @@ class Events {
     });
   }
 
-  /** So many matches on or back from the shown event. */
+  /** Move `by` matches forward or back from the current event. */
   _go(by) {
     if (!this.matches.length) return;
     const here =

@@ -1,4 +1,4 @@
-// What many runs came to: a line for each outcome, the loss map, and below them the run that was asked for.
+// The result of a sweep or check: one row per outcome, the loss map, and the selected run.
 
 const SPACE = "http://www.w3.org/2000/svg";
 

@@ -1,5 +1,5 @@
-// What things look like: one shape and one colour for each fate and each mark, in the picture and in the text alike.
-// Shapes differ, so that nothing is said by colour alone; colours are Okabe and Ito's. Paths are in a box of -6 ... 6.
+// The shape and color of each fate and mark, shared by the diagram and the text.
+// Shapes differ, so color is never the only cue. Colors are from the Okabe-Ito palette. Paths span -6 to 6.
 
 const FATES = {
   kept: { path: "M0-5A5 5 0 1 1 0 5A5 5 0 1 1 0-5Z", meaning: "survives a failover" },

@@ -71,7 +71,7 @@ class Fold {
     return this._value[row * this.places + place];
   }
 
-  /** The writes whose data stands there. */
+  /** The writes that produced the cell's current data. */
   standing(place, row) {
     return this.data.standings[this._standing[row * this.places + place]];
   }

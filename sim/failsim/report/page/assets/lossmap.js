@@ -393,7 +393,7 @@ function weighed(corners) {
   return { area: Math.abs(area), centre: [x / (3 * area), y / (3 * area)] };
 }
 
-/** About so many round times of a window. */
+/** About `many` round tick values for a window. */
 function ticksOf([, from, to], many) {
   const step = roundStep((to - from) / many || 1);
   const first = Math.ceil(from / step) * step;

@@ -99,7 +99,7 @@ function leapTogether(key) {
   return true;
 }
 
-/** A run as a class sees it that is to guess: no fate, no story; what is typed stands in their place. */
+/** The run for a classroom exercise: the commands replace the fates and explanations. */
 function concealed(run) {
   const { verdict } = run;
   const kinds = verdict.kinds.map(([label]) => [label, "open", ""]);

@@ -277,7 +277,7 @@ class Registries {
     }
   }
 
-  /** The writes whose data stands in the cell. */
+  /** Tag the cell with the writes that produced its data. */
   _tag(cell, standing) {
     for (const id of standing.slice(-2)) {
       const write = this.history.write(id);

@@ -48,7 +48,7 @@ class RunView {
       return;
     }
     outcome.hidden = !bad && !verdict.expected;
-    // An expected loss is a loss: only where no change is gone there is a tick.
+    // An expected loss is still a loss: show PASS only if no change is lost or stranded.
     const gone = ["lost", "stranded"].filter((each) => verdict.kinds.some(([, fate]) => fate === each)).join(" and ");
     if (bad) outcome.textContent = "FAIL: not as expected";
     else outcome.textContent = gone ? `Result: ${gone}, as expected` : "PASS: as expected";
@@ -96,7 +96,7 @@ class RunView {
     this._frame();
   }
 
-  /** What stands in the place of play while it plays, and where the playhead is between two events. */
+  /** Update the play button during playback, and the playhead between two events. */
   _frame() {
     const { play, happening } = this.parts;
     const { playing, position } = this.player;

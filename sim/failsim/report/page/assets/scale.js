@@ -1,5 +1,5 @@
-// Where an event stands in the picture. Folded, a step from one event to the next takes more room the longer it lasted,
-// but only by its logarithm, so that a quiet hour leaves room for the second in which all happens; else time is linear.
+// Maps events to positions in the diagram. When folded, the gap between two events grows with the logarithm of its
+// duration, so that an idle hour leaves room for a busy second. Otherwise time is linear.
 
 class Scale {
   constructor(at, folded) {

@@ -123,7 +123,7 @@ class Timeline {
     return this.picture.find(...this._point(pointer));
   }
 
-  /** What is found, but for what a class that guesses has not come to. */
+  /** Return `found`, unless a classroom exercise has not reached its event yet. */
   _sighted(found) {
     return document.body.matches(".guessing") && !(found?.event <= this.moment.event) ? undefined : found;
   }

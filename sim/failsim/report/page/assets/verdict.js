@@ -1,5 +1,5 @@
-// What became of the writes: each with its fate, its story and what to type instead. The worst stands first and open, as
-// what the page has to say; of very many writes, those of a kind (label, fate, cause) are told together.
+// The list of writes, each with its fate, explanation and fix. The worst comes first and is expanded.
+// If there are very many, writes with the same label, fate and cause are grouped.
 
 const PAGE_OF_CARDS = 20;
 
@@ -152,7 +152,7 @@ class VerdictView {
     );
   }
 
-  /** What to type: a long command goes on in the next line, further in, and is copied as one. */
+  /** The fix. A long command wraps with a hanging indent, but is copied as one line. */
   _advice(heading, lines) {
     const typed = lines.map((line, at) => element("code", { text: at < lines.length - 1 ? `${line}\n` : line }));
     const code = element("pre", {}, ...typed);
