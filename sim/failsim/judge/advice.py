@@ -67,8 +67,7 @@ STATE = (
 class Advice(msgspec.Struct, frozen=True, kw_only=True):
     """A suggested fix and its outcome.
 
-    `commands`: replace the command that made the write; empty if none would help. `node`: where to run them; None:
-    anywhere.
+    `commands`: run instead of the write's command; empty if none would help. `node`: where; None: on any node.
     `fate`: the write's fate in a rerun with the fix; None if the fix comes from the rules alone.
     `costs`: what the fix makes worse. `otherwise`: the smallest change that helps, in words, if no command does.
     `extent`: the schedules in which the fix works, in words; empty if it works in all, or if there is only one.
