@@ -42,9 +42,9 @@ def arguments(shell: Shell, call: Invocation) -> Iterator[Argument]:
 
 
 def bind(shell: Shell, call: Invocation, wanted: Cmdlet) -> dict[str, Any]:
-    """The arguments by the names of their parameters, including common ones such as `WhatIf`. Raises Trouble.
+    """Return the arguments by parameter name, including common ones such as `WhatIf`. Raises ScriptError.
 
-    `*NAME` holds the source text of a number. `*` holds an Unknown if a given parameter is not modelled.
+    `*NAME` contains the source text of a number. `*` contains an Unknown if a given parameter is not modelled.
     """
     try:
         bound = binding.bind(wanted, [_argument(*each) for each in arguments(shell, call)])

@@ -249,7 +249,7 @@ _OF_WINDOWS = ("windowtitle", "foregroundcolor", "backgroundcolor", "buffersize"
 
 
 def put(of: Any, name: str, value: Any) -> None:
-    """`$of.name = value`. Raises Trouble, and Unclear for an unknown object, on which it could have any effect."""
+    """Execute `$of.name = value`. Raises ScriptError, or UnknownValueError if the object is unknown."""
     match of:
         case Table():
             of.put(name, value)
@@ -283,7 +283,7 @@ def put(of: Any, name: str, value: Any) -> None:
 
 
 def at(of: Any, index: Any) -> Any:
-    """`$of[index]`. Raises Trouble."""
+    """Evaluate `$of[index]`. Raises ScriptError."""
     if of is None:
         raise Trouble("NullArray", "Cannot index into a null array.")
     if index is None:
@@ -312,7 +312,7 @@ def at(of: Any, index: Any) -> Any:
 
 
 def put_at(of: Any, index: Any, value: Any) -> None:
-    """`$of[index] = value`. Raises Trouble and Unclear."""
+    """Execute `$of[index] = value`. Raises ScriptError or UnknownValueError."""
     if of is None:
         raise Trouble("NullArray", "Cannot index into a null array.")
     if index is None:

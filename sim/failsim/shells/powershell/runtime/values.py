@@ -686,7 +686,7 @@ _USUAL_FORMS = {
 
 
 def convert(name: str, value: Any) -> Any:
-    """`[name]value`. Raises Trouble."""
+    """Evaluate the cast `[name]value`. Raises ScriptError."""
     if type(value) is Unknown:
         raise Unclear(value)
     if name.endswith("[]"):
@@ -811,7 +811,7 @@ def _custom(table: Table) -> Thing:
 
 
 def version(text: str) -> Thing:
-    """`[version]'5.1.17763'`. Raises Trouble."""
+    """Parse a version such as `5.1.17763`. Raises ScriptError."""
     parts = text.split(".")
     if not 2 <= len(parts) <= 4 or not all(part.isdecimal() for part in parts):
         raise Trouble("InvalidCastParseTargetInvocation", f'Cannot convert value "{text}" to type "System.Version".')
