@@ -1,6 +1,6 @@
-"""The words of a typed line, what they name, and the error that says which of them is wrong.
+"""Command-line tokenizer, resolution of names and key paths, and the errors that point at a bad argument.
 
-Words are split as C programs split their command line: double quotes group, and a backslash counts before a quote only.
+Lines are split as C programs split them: double quotes group, and a backslash is special only before a quote.
 
 Sources: facts 33-36, 108-111 (reg.exe), 116 (registry cmdlets), 185 (Parsing C command-line arguments).
 """
@@ -43,7 +43,7 @@ class Code(StrEnum):
 
 
 class CommandError(ValueError):
-    """A line that asks for nothing: `offset` is where in the text, from 0."""
+    """A line that cannot be parsed into a request. `offset` is the 0-based position of the problem."""
 
     def __init__(self, problem: str, offset: int = 0, code: Code = Code.INVALID) -> None:
         self.problem = problem
@@ -53,11 +53,11 @@ class CommandError(ValueError):
 
 
 class MoreError(CommandError):
-    """A line that is more than a command with its words: only its shell can tell what it does."""
+    """A line that is more than a command with literal arguments, and so needs a shell interpreter."""
 
 
 class Word(msgspec.Struct, frozen=True):
-    """A word of the line without its quotes; `offset` is where it begins. `bare`: nothing of it was quoted."""
+    """An argument without its quotes. `offset`: where it starts. `bare`: no part of it was quoted."""
 
     text: str
     offset: int
@@ -65,14 +65,13 @@ class Word(msgspec.Struct, frozen=True):
 
 
 HERE = (".", "localhost", "127.0.0.1", "::1")
-"""Names of the machine on which one types."""
 
 
 class Names(msgspec.Struct, frozen=True):
-    """What a cluster has, for commands that name it; `services` maps a service's name to its resource.
+    """The names that commands can use in a cluster. `services` maps a service's name to its resource.
 
-    `networks`: the computer names that it gives to its groups. `cluster`: its own name, if that is known.
-    `running`: the resources that run a service, each with whether the name of that service is known.
+    `networks`: the groups' network names. `cluster`: the cluster's own name, if known.
+    `running`: the resources that run a service, each with whether the service's name is known.
     """
 
     nodes: tuple[str, ...]
@@ -87,28 +86,28 @@ class Names(msgspec.Struct, frozen=True):
         return hash((self.nodes, self.groups, self.resources, self.networks))
 
     def machine(self, name: str) -> str | None:
-        """The node, or the network name, that somebody means, with or without its domain."""
+        """Return the node or network name that matches `name`, with or without its domain."""
         known = (*self.nodes, *self.networks)
         return find(name, known) or find(name.partition(".")[0], known)
 
 
 def same_file(path: str) -> str:
-    """What a file of the run is known by: Windows asks neither for the case of letters nor for which slash it is."""
+    """Normalize a path for comparison. Windows ignores case and the kind of slash."""
     return upcase(str(PureWindowsPath(path)))
 
 
 class Files(msgspec.Struct, frozen=True):
-    """How a command reads a file beside the scenario; each answers None where a step of the run writes the file."""
+    """Readers for files next to the scenario. Each returns None if a step of the run writes the file."""
 
     reg: Callable[[str], RegFile | None]
     tree: Callable[[str], KeyTree | None]
 
 
 def split(text: str, *, carets: bool = False) -> list[Word]:
-    """The words of a line, as a program finds them (fact 185); `carets`: those that cmd.exe takes away are still there.
+    """Split a line into arguments as a program does (fact 185). `carets`: first remove cmd.exe's `^` escapes.
 
-    Raises CommandError for a quote that nothing closes, unless only the backslash before it keeps it from closing:
-    then the rest of the line belongs to the word, as it does for the program.
+    Raises CommandError for an unclosed quote, unless a backslash escapes the closing quote. In that case the argument
+    extends to the end of the line, as it does for the program.
     """
     if carets and "^" in text:
         return _split_after_carets(text)
@@ -135,7 +134,7 @@ def split(text: str, *, carets: bool = False) -> list[Word]:
                 if char != quote:
                     built += char
                 elif text[at + 1 : at + 2] == '"':
-                    built, at = built + '"', at + 1  # two of them within quotes are one
+                    built, at = built + '"', at + 1  # inside quotes, "" is a literal quote
                 else:
                     quote = ""
             elif char == '"':
@@ -170,7 +169,7 @@ def _split_after_carets(text: str) -> list[Word]:
 
 
 def find(word: str, known: Iterable[str]) -> str | None:
-    """The known name that Windows takes for the same, whatever its case."""
+    """Return the known name that matches case-insensitively, or None."""
     return next((name for name in known if name.lower() == word.lower()), None)
 
 
@@ -183,11 +182,11 @@ CORE_OBJECTS = {
     **dict.fromkeys(("cluster group", "available storage"), "group"),
     **dict.fromkeys(("cluster name", "cluster ip address"), "resource"),
 }
-"""What every cluster has, whether or not a scenario lists it."""
+"""Objects that every cluster has, even if the scenario does not list them."""
 
 
 def named(word: Word, known: Sequence[str], kind: str) -> str:
-    """The node, group or resource of that name. Raises CommandError with the nearest one."""
+    """Return the node, group or resource with this name. Raises CommandError, suggesting the closest name."""
     found = find(word.text, known)
     if found is None:
         code = Code.CORE_OBJECT if CORE_OBJECTS.get(word.text.lower()) == kind else Code.UNKNOWN_NAME
@@ -196,7 +195,7 @@ def named(word: Word, known: Sequence[str], kind: str) -> str:
 
 
 def hint(word: str, known: Iterable[str]) -> str:
-    from failsim.syntax.yaml_document import nearest  # noqa: PLC0415 - costs an import of yaml where no error is
+    from failsim.syntax.yaml_document import nearest  # noqa: PLC0415 - import yaml only on an error
 
     return nearest(word, known)
 
@@ -211,7 +210,7 @@ _OTHER_ROOT = re.compile(r"(?:HKCU|HKU|HKCR|HKCC|HKEY_(?!LOCAL_MACHINE)\w+)(?:\\
 
 
 def target(word: Word, view: int, *, powershell: bool = False) -> Target:
-    r"""The key that a word addresses: `HKLM\...`, `\\NODE\HKLM\...`, `HKLM:\...`. Raises CommandError."""
+    r"""Parse a key path: `HKLM\...`, `\\NODE\HKLM\...` or `HKLM:\...`. Raises CommandError."""
     text, node = word.text, None
     if powershell:
         for prefix in ("Registry::", "Microsoft.PowerShell.Core\\Registry::"):
@@ -227,7 +226,7 @@ def target(word: Word, view: int, *, powershell: bool = False) -> Target:
     elif text.startswith("\\\\"):
         node, _, text = text[2:].partition("\\")
     try:
-        # One backslash may stand at the end; reg.exe refuses two (Wine's tests of it, as run on Windows).
+        # One trailing backslash is allowed; reg.exe rejects two (Wine's tests of it, as run on Windows).
         key = KeyPath.parse_hklm(text.rstrip("\\") if powershell else text.removesuffix("\\"))
     except ValueError:
         right = "HKLM:\\SOFTWARE\\..." if powershell else "HKLM\\SOFTWARE\\..."
@@ -247,7 +246,7 @@ def target(word: Word, view: int, *, powershell: bool = False) -> Target:
 
 
 def number(word: Word, low: int, high: int, what: str) -> int:
-    """A number, decimal or 0x. Raises CommandError for one that is none or out of range."""
+    """Parse a decimal or 0x number. Raises CommandError if it is invalid or out of range."""
     text = word.text
     try:
         value = int(text.replace("_", "?"), 16 if text.lower().startswith("0x") else 10)  # Python allows 1_0

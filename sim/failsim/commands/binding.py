@@ -102,7 +102,10 @@ def bind(cmdlet: Cmdlet, arguments: Iterable[Argument]) -> Bound:
 
 
 def _resolve(cmdlet: Cmdlet, argument: Argument) -> str:
-    """The parameter with this name, alias or prefix, or "". Own ones win over common ones. Raises BindingError."""
+    """Return the parameter with this name, alias or prefix, or "". Raises BindingError.
+
+    The cmdlet's own parameters take precedence over common ones.
+    """
     typed = argument.name.lower()
     own = cmdlet.spellings
     if typed in own:
@@ -135,7 +138,7 @@ def _switch_value(cmdlet: Cmdlet, parameter: str, argument: Argument) -> Any:
 
 
 def _with_value(cmdlet: Cmdlet, parameter: str, argument: Argument, rest: list[Argument]) -> Argument:
-    """The parameter with the next argument as its value, which is removed from `rest`. Raises BindingError."""
+    """Pop the next argument from `rest` and make it the parameter's value. Raises BindingError."""
     if rest and rest[0].name and rest[0].value is NO_VALUE and not _resolve(cmdlet, rest[0]):
         word = f"-{rest[0].name}"  # it only looks like a parameter
         rest[0] = Argument("", word, word, value_offset=rest[0].offset)

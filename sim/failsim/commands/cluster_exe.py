@@ -1,7 +1,9 @@
-"""`cluster.exe`: resource, group, node and the cluster itself, with their documented switches and abbreviations.
+"""Parser for `cluster.exe`: resource, group, node and cluster commands, with their documented abbreviations.
+
+A documented switch that is not modelled is rejected with a one-line error that suggests an alternative.
 
 Sources:  facts 33, 118-121; TechNet cc785087 (resource), cc783967 (group), cc781201 (cluster), Windows 2000 help
-          SAG_MSCSAclstexe_5. What is documented and not modelled is refused in one line that says what is possible.
+          SAG_MSCSAclstexe_5.
 """
 
 from __future__ import annotations
@@ -141,14 +143,14 @@ UNMODELLED = {
         "/setnetpri[ority]": "networks are not simulated",
     },
 }
-"""What is documented and not modelled, and what is possible instead."""
+"""Documented switches that are not modelled, each with an alternative."""
 
 MOVE_WAIT = 20 * SECOND
-"""`/moveto` without `/wait` waits so long (TechNet cc783967; fact 119)."""
+"""How long `/moveto` waits without `/wait` (TechNet cc783967; fact 119)."""
 
 
 class Switch:
-    """A switch as typed: its documented name, its value after the colon, and where it stands."""
+    """A parsed switch: its documented name, the value after its colon, and its offset."""
 
     __slots__ = ("name", "offset", "value")
 
@@ -162,7 +164,7 @@ Switches = dict[str, Switch]
 
 
 def parse(words: Sequence[Word], names: Names) -> Request:
-    """What a line after `cluster` asks for. Raises CommandError."""
+    """Parse the arguments of `cluster`. Raises CommandError."""
     if not words or words[-1].text.lower() in ("/?", "/help"):
         return Nothing("CLUSTER [/CLUSTER:]cluster-name RESOURCE | GROUP | NODE | /option")
     rest = list(words if cluster_of(words) is None else words[1:])
@@ -173,7 +175,7 @@ def parse(words: Sequence[Word], names: Names) -> Request:
         switch = _only(switches)
         return OnCluster(ClusterVerb.VERSION if switch.name == "/version" else ClusterVerb.LIST)
     if rest and rest[0].text.lower() == "log":
-        return Nothing()  # it writes cluster.log, or says how large that may be
+        return Nothing()  # it only writes cluster.log or sets its size
     if not rest or not _is_object(rest[0]):
         word = rest[0] if rest else Word("", 0)
         raise CommandError(f"unknown command {show('cluster ' + word.text)}{hint(word.text, OBJECTS)}", word.offset)
@@ -203,7 +205,7 @@ def parse(words: Sequence[Word], names: Names) -> Request:
 
 
 def cluster_of(words: Sequence[Word]) -> str | None:
-    """The name in `cluster [/cluster:]NAME ...`; None: the line has none."""
+    """Return the name in `cluster [/cluster:]NAME ...`, or None."""
     if len(words) > 1 and not _is_object(words[0]) and (_is_object(words[1]) or _is_switch(words[1], "cluster")):
         return words[0].text.rpartition(":")[2]
     return None
@@ -244,7 +246,7 @@ def _switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Word]]:
             raise CommandError(f"'{owner}' has no switch {show(typed)}{hint(typed, plain)}", word.offset)
         value = Word(after, word.offset + len(typed) + 1) if colon and after else None
         if colon and value is None and rest:
-            value = rest.pop(0)  # KB 912397 writes a blank after the colon: /removecheck: "Software\..."
+            value = rest.pop(0)  # KB 912397 has a space after the colon: /removecheck: "Software\..."
         name = _plain(documented)
         if value is not None and known[documented] is Takes.NOTHING:
             raise CommandError(f"{show(typed)} does not take a value; remove {show(':' + value.text)}", word.offset)
@@ -261,7 +263,7 @@ def _plain(documented: str) -> str:
 
 
 def _wanted(name: str) -> str:
-    """What a switch's value would be, as one types it."""
+    """Describe the value that a switch expects, for error messages."""
     if name.endswith("checkpoints"):
         return f'a registry key, as in {name}:"SOFTWARE\\..."'
     kinds = {
@@ -277,7 +279,7 @@ def _wanted(name: str) -> str:
 
 
 def _documented(typed: str, known: Sequence[str] | Mapping[str, object]) -> str | None:
-    """The documented switch that was typed, whole or abbreviated no further than its brackets allow."""
+    """Return the documented switch that `typed` spells. The part in brackets is optional: `/off[line]`."""
     for each in known:
         least, _, more = each.replace("]", "").partition("[")
         if typed.lower().startswith(least) and (least + more).startswith(typed.lower()):
@@ -292,7 +294,7 @@ def _too_many(word: Word) -> CommandError:
 
 
 def _only(switches: Switches) -> Switch:
-    """The one switch of a line; none is `/status`. Raises CommandError for two."""
+    """Return a line's only switch, by default `/status`. Raises CommandError if there are several."""
     if len(switches) > 1:
         second = list(switches.values())[1]
         raise CommandError(
@@ -308,7 +310,7 @@ def _patience(wait: Switch | None) -> int:
 
 
 def _nodes(word: Word, names: Names) -> tuple[str, ...]:
-    """`N1,N2`, each once. Raises CommandError."""
+    """Parse `N1,N2`. Raises CommandError for an unknown or duplicate node."""
     found: list[str] = []
     for part in word.text.split(","):
         node = named(Word(part.strip(), word.offset), names.nodes, "node")
@@ -319,7 +321,7 @@ def _nodes(word: Word, names: Names) -> tuple[str, ...]:
 
 
 def _waits(wait: Switch | None, switch: Switch, waiting: tuple[str, ...]) -> int:
-    """How long the line waits. Raises CommandError where the switch is none that waits."""
+    """Return the wait time. Raises CommandError if the switch does not accept `/wait`."""
     if wait is not None and switch.name not in waiting:
         raise CommandError(f"/wait cannot be used with {switch.name}; remove /wait", wait.offset)
     return _patience(wait)
@@ -334,7 +336,10 @@ _ASSIGNMENT = re.compile(r"(?P<name>[^=:]+)=(?P<value>.*)\Z", re.DOTALL)
 def _assignments(
     switch: Switch, arguments: Sequence[Word], known: dict[str, str], kind: str, *, others: bool
 ) -> tuple[tuple[tuple[str, Value], ...], str | None]:
-    """`/prop NAME=VALUE ...`: what is set; or `/prop[:NAME]`: the one that is listed. `others`: unknown ones may be."""
+    """Return the values that `/prop NAME=VALUE ...` sets, and the name that `/prop[:NAME]` lists.
+
+    `others`: allow unknown properties.
+    """
     listed = switch.value
     words = list(arguments)
     if listed is not None and "=" in listed.text:
@@ -354,7 +359,7 @@ def _assignments(
 
 
 def _assignment(word: Word, known: dict[str, str], kind: str, *, others: bool) -> tuple[str, Value]:
-    """`Name=Value`: by the property's documented kind; one that is not documented is a DWORD if a number (assumed)."""
+    """Parse `Name=Value` as the documented type. An undocumented numeric property is a DWORD (assumed)."""
     found = _ASSIGNMENT.match(word.text)
     if found is None:
         raise CommandError(f"expected a property as Name=Value, found {show(word.text)}", word.offset)
@@ -386,7 +391,7 @@ FORMATS: dict[str, Callable[[Word], Value]] = {
 
 
 def property_value(name: str, word: Word, known: Mapping[str, str]) -> Value:
-    """The data that a property's text means. Raises CommandError for a number that is none, or too large."""
+    """Convert a property's text to a value. Raises CommandError for an invalid or too large number."""
     kind = known.get(name)
     if kind == "number":
         return Value.dword(number(word, 0, LIMITS.get(name, 2**32 - 1), f"property {name}"))
@@ -435,11 +440,11 @@ LISTS = {
     "/listowners": ResourceVerb.OWNERS,
     "/listdependencies": ResourceVerb.DEPENDENCIES,
 }
-"""What a switch without a value asks of a resource."""
+"""The verb for each resource switch that takes no value."""
 
 
 def _resource_with(resource: str, switch: Switch, value: Word, names: Names) -> Request:
-    """A switch with a value: `/addowner:NODE` and its like."""
+    """Parse a resource switch that has a value, such as `/addowner:NODE`."""
     changes: dict[str, Callable[[], Request]] = {
         "/addcheckpoints": lambda: AddCheckpoints(resource, _keys(value)),
         "/removecheckpoints": lambda: RemoveCheckpoints(resource, _keys(value)),
@@ -453,7 +458,7 @@ def _resource_with(resource: str, switch: Switch, value: Word, names: Names) -> 
 
 
 def _create(name: Word | None, switches: Switches, wait: Switch | None, names: Names) -> Request:
-    """`/create /group:G /type:T [/separate]`; a Resource Monitor of its own makes no difference here."""
+    """Parse `/create /group:G /type:T [/separate]`. A separate Resource Monitor has no effect here."""
     if name is None:
         raise CommandError("missing resource name before /create", switches["/create"].offset)
     for switch in (*switches.values(), *((wait,) if wait is not None else ())):
@@ -471,14 +476,14 @@ def _create(name: Word | None, switches: Switches, wait: Switch | None, names: N
 
 
 def new_name(word: Word, known: Sequence[str]) -> str:
-    """The name of what is created; one that is known already is that one. Raises CommandError for none."""
+    """Return a new object's name, in its existing spelling if it has one. Raises CommandError if empty."""
     if not word.text.strip():
         raise CommandError("the name must not be empty", word.offset)
     return find(word.text, known) or word.text
 
 
 def resource_type(word: Word) -> ResourceType:
-    """The resource type of that name. Raises CommandError with the nearest one."""
+    """Return the resource type with this name. Raises CommandError, suggesting the closest name."""
     return ResourceType(named(word, [each.value for each in ResourceType], "resource type"))
 
 
@@ -496,11 +501,11 @@ def _properties(name: Word | None, switch: Switch, arguments: list[Word], names:
 
 
 UNHEEDED = {"SeparateMonitor": "number", "DebugPrefix": "text"}
-"""Common properties that are stored and change nothing here: each resource has its own process anyway."""
+"""Common properties that are stored but have no effect: each resource already has its own process."""
 
 
 def _default(name: Word | None, switches: Switches, default: Switch, names: Names) -> Request:
-    """`/prop:NAME[,NAME] /usedefault`: a common property back to its default, a private one deleted."""
+    """Parse `/prop:NAME[,NAME] /usedefault`, which resets a common property or deletes a private one."""
     switch = next(iter(switches.values()), None)
     if name is None or switch is None or switch.value is None or not switch.name.endswith("properties"):
         right = "'cluster res RESOURCE /prop:RestartAction /usedefault'"

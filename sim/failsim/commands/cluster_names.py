@@ -1,4 +1,4 @@
-"""Which cluster a command addresses with `-Cluster NAME` or `/cluster:NAME`. Only one cluster is simulated.
+"""Resolution of `-Cluster NAME` and `/cluster:NAME`. Only one cluster is simulated.
 
 Assumed:  if the scenario does not state the cluster's name, the first name that a procedure uses is that name.
 """
@@ -28,7 +28,7 @@ def same(one: str, other: str) -> bool:
 
 
 def why_other(name: str, first: str, names: Names) -> str:
-    """Why a name means another cluster; empty: it means this one. `first`: the name that was assumed earlier."""
+    """Return why a name means another cluster, or "" if it means this one. `first`: the name assumed earlier."""
     own = names.cluster or first
     if is_certainly_this(name, names) or not own or same(name, own):
         return ""

@@ -1,6 +1,6 @@
-"""The cmdlets that are known, with their parameters and aliases: one table for plain lines and for scripts.
+"""Table of supported cmdlets with their parameters and aliases, shared by plain lines and scripts.
 
-Sources: fact 35 (checkpoints), 116 (registry provider), 123-124 (clusters); the pages of each (FailoverClusters:
+Sources: fact 35 (checkpoints), 116 (registry provider), 123-124 (clusters); each cmdlet's page (FailoverClusters:
          Windows Server 2022); about_Aliases of Windows PowerShell 5.1.
 """
 
@@ -244,6 +244,6 @@ ALIASES = {
     "pushd": "Push-Location", "popd": "Pop-Location", "pwd": "Get-Location", "gl": "Get-Location",
     "rvpa": "Resolve-Path",
 }  # fmt: skip
-"""The aliases of Windows PowerShell 5.1 for what is known here. `sc` is Set-Content there, not the program."""
+"""Windows PowerShell 5.1 aliases of the known cmdlets. `sc` is Set-Content there, not sc.exe."""
 
 PLAIN_ALIASES = {alias: name for alias, name in ALIASES.items() if name in FOLLOWED}

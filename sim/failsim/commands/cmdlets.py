@@ -1,12 +1,12 @@
-r"""Cmdlets: those of FailoverClusters that matter here, and the registry's on `HKLM:\` paths.
+r"""Parser for one-line cmdlet calls: FailoverClusters, and the registry provider on `HKLM:\` paths.
 
-Cmdlets are recognised by name and alias, parameters by name, by unambiguous beginning, by position, and as
-`-Name:value`. A pipe hands on one object that was named: `Get-ClusterResource Spooler | Stop-ClusterResource`.
-A property of a node or of the cluster is read and set as `(Get-ClusterNode NODE1).NodeWeight = 0`, and listed by
-`Get-ClusterNode | Format-Table Name, NodeWeight`. The event log is read with `Get-EventLog`, whose entries
-`Sort-Object TimeGenerated` puts in order.
+Cmdlets match by name or alias; parameters by name, unambiguous prefix, position or `-Name:value`. Also supported:
+- piping one named object: `Get-ClusterResource Spooler | Stop-ClusterResource`
+- node and cluster properties: `(Get-ClusterNode NODE1).NodeWeight = 0`, `Get-ClusterNode | Format-Table Name`
+- `Get-EventLog`, optionally piped to `Sort-Object TimeGenerated`
+
 Sources: fact 35 (checkpoints), 116 (registry provider), 123-124 (clusters; `-Wait` waits to the end by default);
-         the pages of Get- and Set-ClusterQuorum, of 2008 R2 and of 2012 on, and of Start-ClusterNode.
+         the pages of Get- and Set-ClusterQuorum (2008 R2; 2012 and later) and of Start-ClusterNode.
 """
 
 from __future__ import annotations
@@ -113,7 +113,7 @@ UNMODELLED: dict[str, dict[str, str]] = {
     "Remove-ClusterNode": {"CleanupDisks": "remove it, because disk cleanup is not simulated"},
     "Get-ClusterOwnerNode": {"ResourceType": "use -Resource or -Group"},
 }
-"""Documented parameters that are not modelled, and what is possible instead."""
+"""Documented parameters that are not modelled, each with an alternative."""
 
 UNMODELLED_CMDLETS = {
     "Suspend-ClusterResource": "to take a resource offline, use Stop-ClusterResource",
@@ -140,7 +140,7 @@ PIPED: dict[str, tuple[str, dict[str, str]]] = {
         dict.fromkeys(("Item", "ChildItem", "ItemProperty", "ItemPropertyValue"), "Path"),
     ),
 }
-"""The cmdlets whose one object a pipe hands on: the parameter that names it, and by noun the one that takes it."""
+"""Cmdlets that can start a pipeline: the parameter that names the object, and the receiving parameter by noun."""
 
 TYPES = {
     "String": Type.SZ,
@@ -162,20 +162,20 @@ MODELS: dict[str, Model] = {
     "FileShareWitness": Model.NODE_AND_SHARE,
     "DiskOnly": Model.DISK_ONLY,
 }
-"""What each parameter of Set-ClusterQuorum sets; the second of each kind came with 2012."""
+"""The quorum model for each Set-ClusterQuorum parameter. The `*Witness` names were added in 2012."""
 
 SHOWN_OTHERWISE = ("out-null", "out-host", "format-list", "fl")
-"""Ends of a pipe that only change what the shell shows of it."""
+"""Final pipeline stages that only affect how output is displayed."""
 
 _ONLY_SHOWN = ("Verbose", "Debug", "ErrorAction", "WarningAction", "Confirm")
-"""Common parameters that do not change what one command does. Whoever types it answers a prompt with yes."""
+"""Common parameters that do not change a command's effect. The operator answers prompts with yes."""
 
 NODE_PROPERTIES = ("Name", "ID", "State", "NodeWeight", "DynamicWeight")
 CLUSTER_PROPERTIES = ("Name", "DynamicQuorum", "WitnessDynamicWeight", "LowerQuorumPriorityNodeID")
-"""What can be read of a node and of the cluster; NodeWeight, DynamicQuorum and the priority can be set as well."""
+"""Readable properties. NodeWeight, DynamicQuorum and LowerQuorumPriorityNodeID are also writable."""
 
 QUOTES = "\"'\u2018\u2019\u201a\u201b\u201c\u201d\u201e"
-"""With which a text begins, the typographic ones too (about_Quoting_Rules)."""
+"""Characters that open a string, including typographic quotes (about_Quoting_Rules)."""
 
 Given = dict[str, Word]
 
@@ -188,9 +188,9 @@ class _Call(Struct, frozen=True):
 
 
 def parse(line: str, names: Names, view: int, *, answered: bool = True) -> Request:
-    """What a line of one cmdlet, or of one object piped into another, asks for. Raises CommandError.
+    """Parse one cmdlet, or one object piped into a cmdlet. Raises CommandError.
 
-    `answered`: somebody says yes where it asks.
+    `answered`: confirmation prompts are answered with yes.
     """
     if line.lstrip().startswith("("):
         return _property_of(line, names)
@@ -213,7 +213,7 @@ def parse(line: str, names: Names, view: int, *, answered: bool = True) -> Reque
 
 
 def cluster_of(line: str) -> str:
-    """The cluster that a line names which `parse` has accepted; empty: none. Raises MoreError for several."""
+    """Return the cluster named in a line that `parse` accepted, or "". Raises NeedsShellError for several."""
     if "cluster" not in line.lower() or not re.search(r"\W-c|quorum", line, re.IGNORECASE):
         return ""
     found = _PROPERTY_OF.match(line)
@@ -228,11 +228,11 @@ REQUESTS = (
     *("ClusterResource", "ClusterResourceFailure", "ClusterGroup", "ClusterNode", "ClusterQuorum", "ClusterCheckpoint"),
     *("ClusterOwnerNode", "ClusterResourceDependency", "ClusterParameter", "Service", "EventLog"),
 )
-"""The nouns of cmdlets that are no registry's."""
+"""The nouns of the non-registry cmdlets."""
 
 
 def request_of(name: str, given: Given, names: Names) -> Request:
-    """What a cmdlet of the cluster asks for with these arguments. Raises CommandError."""
+    """Build the request for a cluster cmdlet with these arguments. Raises CommandError."""
     verb, noun = name.split("-")
     match noun:
         case "ClusterResource" | "ClusterResourceFailure":
@@ -259,7 +259,7 @@ def request_of(name: str, given: Given, names: Names) -> Request:
 
 
 def cmdlet(word: Word) -> str:
-    """The cmdlet of that name. Raises CommandError with the nearest one."""
+    """Return the cmdlet with this name or alias. Raises CommandError, suggesting the closest name."""
     refused = find(word.text, UNMODELLED_CMDLETS)
     if refused is not None:
         problem = f"{refused} (disk maintenance mode) is not supported; {UNMODELLED_CMDLETS[refused]}"
@@ -271,7 +271,7 @@ def cmdlet(word: Word) -> str:
 
 
 def _pipeline(line: str) -> list[_Call]:
-    """The commands of a line, each with its arguments. Raises CommandError."""
+    """Parse a line into commands with their arguments. Raises CommandError."""
     from failsim.syntax.errors import SyntaxProblem  # noqa: PLC0415 - as above
     from failsim.syntax.powershell.parser import read  # noqa: PLC0415 - only where there is a cmdlet
 
@@ -315,7 +315,7 @@ _CONSTANTS = {"true": True, "false": False, "null": None}
 
 
 def _literal(line: str, node: Any) -> Argument:
-    """A value that needs no evaluation; the text of a list has commas. Raises MoreError."""
+    """Convert a value that needs no evaluation. A list's text is comma-separated. Raises NeedsShellError."""
     kind, at, *what = node
     match kind:
         case "const":
@@ -341,7 +341,7 @@ def _word(argument: Argument) -> Word:
 
 
 def _handed_on(producer: _Call, consumer: _Call) -> Argument:
-    """The argument that the piped object stands for. Raises CommandError where nothing fits."""
+    """Return the argument that is equivalent to the piped object. Raises CommandError if none is."""
     name, taker = cmdlet(producer.name), cmdlet(consumer.name)
     if name not in PIPED:
         raise MoreError(f"{name} is not supported at the start of a pipeline{hint(name, PIPED)}", producer.name.offset)
@@ -413,7 +413,7 @@ def _required(name: str, given: Given, parameter: str) -> Word:
 
 
 def _wait(given: Given) -> int | None:
-    """`-Wait s`: by default to the end, 0 not at all (fact 124)."""
+    """Return the wait for `-Wait s`: unlimited by default, None for 0 (fact 124)."""
     if "Wait" not in given:
         return FOREVER
     return number(given["Wait"], 0, 10**6, "the wait time in seconds") * SECOND or None
@@ -494,7 +494,7 @@ _PROPERTY_OF = re.compile(r"\s*\((?P<inner>[^()]*)\)\.(?P<name>\w*)\s*(?:=\s*(?P
 
 
 def _property_of(line: str, names: Names) -> Request:
-    """`(Get-ClusterNode N).NodeWeight`, with `= VALUE` to set it; of the cluster as well. Raises CommandError."""
+    """Parse a node or cluster property: `(Get-ClusterNode N).NodeWeight [= VALUE]`. Raises CommandError."""
     found = _PROPERTY_OF.match(line)
     if found is None:
         raise MoreError(f"expected a property such as '(Get-ClusterNode NODE).NodeWeight', found {show(line.strip())}")
@@ -518,7 +518,7 @@ def _property_of(line: str, names: Names) -> Request:
 
 
 def assigned(node: str | None, prop: str, word: Word, names: Names) -> Request:
-    """`(Get-ClusterNode NODE1).NodeWeight = 0`. Raises CommandError."""
+    """Build the request that sets a node or cluster property. Raises CommandError."""
     match prop:
         case "NodeWeight":
             assert node is not None
@@ -533,7 +533,7 @@ def assigned(node: str | None, prop: str, word: Word, names: Names) -> Request:
 
 
 def _columns(calls: Sequence[_Call], names: Names) -> Request:
-    """`Get-ClusterNode | ft Name, DynamicWeight`: what is shown of each node. Raises CommandError."""
+    """Parse `Get-ClusterNode | ft Name, DynamicWeight`. Raises CommandError."""
     source, table = calls
     if find(source.name.text, ("Get-ClusterNode",)) is None:
         raise CommandError(
@@ -599,7 +599,7 @@ _DEPENDENCY = re.compile(r"\[(?P<name>[^\[\]]+)\]")
 
 
 def _expression(word: Word, names: Names) -> tuple[str, ...]:
-    """`[R1] and [R2]`: what a resource needs. Raises CommandError; `or` came with 2008 and is not modelled."""
+    """Parse `[R1] and [R2]` into providers. Raises CommandError; `or` (added in 2008) is not modelled."""
     found = tuple(
         named(Word(each["name"], word.offset), names.resources, "resource") for each in _DEPENDENCY.finditer(word.text)
     )
@@ -642,7 +642,7 @@ def _event_log(given: Given, names: Names) -> ReadEventLog:
 
 
 def _sorted(calls: Sequence[_Call], names: Names) -> ReadEventLog:
-    """`Get-EventLog ... | Sort-Object TimeGenerated`: what a reader of several logs does."""
+    """Parse `Get-EventLog ... | Sort-Object TimeGenerated`, which merges several nodes' logs."""
     if len(calls) != 2 or cmdlet(calls[0].name) != "Get-EventLog":
         raise CommandError("Sort-Object is supported here only after Get-EventLog", calls[-1].name.offset)
     by = _required("Sort-Object", _given(calls[1]), "Property")
@@ -666,7 +666,7 @@ def _registry(name: str, given: Given, view: int, *, answered: bool) -> Request:
             force = "Force" in given
             return CreateKey(goal, may_exist=force, parents=force, default=_data(given) if "Value" in given else None)
         case "Remove-Item":
-            # Without -Recurse it asks, where there are subkeys (fact 116).
+            # Without -Recurse, it prompts if there are subkeys (fact 116).
             return DeleteKey(goal, recurse=answered or "Recurse" in given)
         case "Clear-Item":
             return DeleteValues(goal)
@@ -686,10 +686,7 @@ def _registry(name: str, given: Given, view: int, *, answered: bool) -> Request:
 
 
 def _refuse_more(given: Given) -> None:
-    """Only the shell knows what a pattern stands for, what a list means and what is made of an odd value.
-
-    Raises MoreError.
-    """
+    """Raise NeedsShellError for wildcards, lists and special characters, which need the interpreter."""
     kind = (given.get("Type") or given.get("PropertyType") or Word("", 0)).text.lower()
     for parameter, word in given.items():
         in_bytes = parameter == "Value" and kind == "binary" and word.bare and word.text[:1] not in ("[", "$")
@@ -698,7 +695,7 @@ def _refuse_more(given: Given) -> None:
 
 
 _ODD = "*?[\"\t\n',$"
-"""What a name or a value of the registry has only where it stands for several, or was escaped."""
+"""Characters that indicate a wildcard, a list or an escape in a registry name or value."""
 
 
 def _listing(goal: Target, listing: Listing, name: str | None = None, *, recurse: bool = False) -> QueryKey:
@@ -713,7 +710,7 @@ def _new_item(given: Given, name: str) -> str:
 
 
 def _property(name: str, goal: Target, given: Given, view: int) -> Request:
-    """The cmdlets that name one value of a key."""
+    """Parse a cmdlet that names one value of a key."""
     value = _value_name(_required(name, given, "Name"))
     match name:
         case "Remove-ItemProperty":
@@ -746,13 +743,13 @@ _CONVERTED = re.compile(
 
 
 def is_converted(text: str) -> bool:
-    """Whether PowerShell makes something of its own of a value: of a number in another form, or of nothing."""
+    """Return whether PowerShell converts a value itself, such as `0x10`, `1kb` or an empty string."""
     plain = text.isdecimal() and text == str(int(text)) and int(text) < 2**32
     return not plain and _CONVERTED.fullmatch(text) is not None
 
 
 def _data(given: Given) -> Value:
-    """The bytes that `-Value` and `-Type` say; without `-Type` a bare number is a DWord, else String."""
+    """Build the value from `-Value` and `-Type`. Without `-Type`, a bare number is a DWord; others are Strings."""
     word = given.get("Value", Word("", 0))
     if "Value" in given and is_converted(word.text):
         raise MoreError(f"converting the value {show(word.text)} {_NEEDS_SCRIPT}", word.offset)

@@ -87,7 +87,7 @@ _SOME_STATIC = {
     "diagnostics.eventlog": ("get", "exists", "sourceexists", "writeentry", "createeventsource"),
     "reflection.assembly": ("load", "get"),
 }
-"""How the harmless static methods of other types begin."""
+"""Name prefixes of the harmless static methods of other types."""
 
 
 def _short(kind: str) -> str:

@@ -1,4 +1,4 @@
-"""Whether a Transact-SQL text is known to leave the registry, the services and the cluster alone.
+"""Allow-list check for Transact-SQL that changes no registry key, service or cluster.
 
 Statements need no separator, so every word counts. A batch that begins with a name calls that procedure.
 

@@ -1,8 +1,7 @@
-"""What people paste into `do:` that is no command of ours, and what to write instead.
+"""Error hints for unsupported text that is pasted into `do:`.
 
-A change procedure is copied from a ticket, a shell's window or a word processor: with typographic quotes, and with
-commands of tools that no cluster needs told about. None of it is guessed at; each is refused at its place, with what to
-write.
+Text from a ticket, a terminal or a word processor can contain typographic quotes and commands of unrelated tools.
+Their meaning is never guessed: each is rejected at its position, with a suggested replacement.
 
 Sources: about_Quoting_Rules and about_Aliases of Windows PowerShell 5.1; cmd.exe's `&`, `&&` and `||`.
 """
@@ -20,15 +19,14 @@ PROMPT = re.compile(
     r"(?:(?:\[PS\]|PS)\s*(?:[A-Za-z]\w*:[^>]*)?|[A-Za-z]:[^>]*)>+\s*|\$\s+)",
     re.IGNORECASE,
 )
-"""What a shell prints before a command: `C:\\Users\\me>`, `PS C:\\>`, `$ `, on another node `[NODE1]: PS C:\\>` or
-`me@NODE1 C:\\Users\\me>`."""
+r"""A shell prompt: `C:\Users\me>`, `PS C:\>`, `$ `, or remotely `[NODE1]: PS C:\>`, `me@NODE1 C:\Users\me>`."""
 
 TYPOGRAPHIC = {
     **dict.fromkeys("\u201c\u201d\u201e\u201f\u00ab\u00bb", '"'),
     **dict.fromkeys("\u2018\u2019\u201a\u201b", "'"),
     **dict.fromkeys("\u2010\u2011\u2012\u2013\u2014\u2015\u2212", "-"),
 }
-"""What a word processor makes of a quote or a dash, and what was typed."""
+"""Typographic quotes and dashes, mapped to their ASCII equivalents."""
 _STEPS = "to wait, give the next step a delay such as 'at: +30s'"
 _NO_NEED = "remove it, because it has no effect on the simulated cluster"
 _KILL = "to end a resource's process, use a step with 'fault: fail' and 'resource: NAME'"
@@ -49,4 +47,4 @@ INSTEAD = {
         ("cluadmin", "cluadmin.msc"), "use cluster.exe or a failover cluster cmdlet instead of the graphical tool"
     ),
 }
-"""Commands of other tools, in small letters, and what to write where one would type them."""
+"""The suggested alternative for each unsupported command, by lowercase name."""

@@ -1,6 +1,6 @@
-"""`net start` and `net stop`, and what PowerShell calls them.
+"""Parser for `net start` and `net stop`, also used for the service cmdlets.
 
-They are about the cluster service, or about a clustered service behind the cluster's back (fact 140).
+They act on the Cluster service, or directly on a clustered service, bypassing the cluster (fact 140).
 """
 
 from __future__ import annotations
@@ -12,20 +12,20 @@ from failsim.commands.requests import NodeVerb, Nothing, OnNode, OnService, Requ
 from failsim.commands.services import CLUSTER_SERVICE, clustered, unknown_service
 
 SURE = ("/y", "/yes")
-"""`net stop SERVICE /y`: nobody is asked here anyway."""
+"""`net stop SERVICE /y` has no effect here, because there is no prompt."""
 
 ELSEWHERE = (
     *("accounts", "computer", "config", "continue", "file", "group", "help", "helpmsg", "localgroup", "name", "print"),
     *("send", "session", "share", "statistics", "time", "use", "user", "view"),
 )
-"""What else `net` does: nothing of it touches a registry, a service or the cluster."""
+"""Other `net` subcommands. None changes a registry, a service or the cluster."""
 
 SWITCHES = ("fixquorum", "fq", "noquorumlogging", "nq", "debug", "resetquorumlog", "rq", "forcequorum", "fo")
-"""What the cluster service can be started with, after `-` or `/` (KB 258078; fact 89)."""
+"""Startup options of the Cluster service, after `-` or `/` (KB 258078; fact 89)."""
 
 
 def parse(words: Sequence[Word], names: Names) -> Request:
-    """What a line after `net` asks for. Raises CommandError."""
+    """Parse the arguments of `net`. Raises CommandError."""
     if words and (words[0].text.lower() in ELSEWHERE or [word.text.lower() for word in words] == ["start"]):
         return Nothing()
     if not words or words[0].text.lower() not in ("start", "stop"):
@@ -48,7 +48,7 @@ def parse(words: Sequence[Word], names: Names) -> Request:
 
 
 def on_service(verb: ServiceVerb, service: Word, names: Names) -> Request:
-    """What is asked of the service of that name. Raises CommandError with the nearest one."""
+    """Build the request for a named service. Raises CommandError, suggesting the closest name."""
     if service.text.lower() in CLUSTER_SERVICE:
         if verb is ServiceVerb.RESTART:
             right = "use 'net stop clussvc' and then 'net start clussvc'"

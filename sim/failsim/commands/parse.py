@@ -1,6 +1,6 @@
-"""What people type: a line of text becomes a command, or an error that says where it is wrong.
+"""Entry point of the command parsers: a line becomes a `Command`, or an error with a position.
 
-`reg.exe`, `cluster.exe` and `net` are told apart by their first word, cmdlets by theirs.
+The first word selects the parser: a program such as `reg.exe`, `cluster.exe` or `net`, or a cmdlet.
 
 Sources: facts 33-36, 108-111 (reg.exe), 116 (registry cmdlets), 118-124 (cluster.exe, cmdlets).
 """
@@ -51,11 +51,11 @@ __all__ = [
 
 
 def parse_command(text: str, names: Names, files: Files, view: int = 64, *, answered: bool = True) -> Command:
-    """The command that a line asks for, as a person types it at a prompt.
+    """Parse a line as it is typed at a prompt. Raises CommandError.
 
-    `answered`: somebody says yes where it asks. Raises CommandError.
+    `answered`: confirmation prompts are answered with yes.
     """
-    text = text.removesuffix("\n")  # a block of YAML (> or |) ends in one
+    text = text.removesuffix("\n")  # a YAML block scalar (> or |) ends in a newline
     if "\n" in text or "\r" in text:
         raise CommandError("a command must be on one line; write several commands as a list")
     begins = _BEGINS.match(text)
@@ -81,7 +81,7 @@ def parse_command(text: str, names: Names, files: Files, view: int = 64, *, answ
 
 
 _BEGINS = re.compile(r'\s*(?:&\s+)?(?:"([^"]+)"|(\S+))')
-"""The first word, behind PowerShell's call of a program."""
+"""The first word, after PowerShell's optional call operator `&`."""
 
 PROGRAMS = {
     "reg": Shell.REG,
@@ -92,19 +92,19 @@ PROGRAMS = {
     "net1": Shell.NET,
     "sc": Shell.SC,
 }
-"""The programs that are known, which both shells start, and whose words and exit status each has."""
+"""The programs that both shells can run, each with the tool whose output and exit codes it has."""
 
 
 def program(
     text: str, words: Sequence[Word], names: Names, files: Files, view: int = 64, *, answered: bool = True
 ) -> Command:
-    """What a program of PROGRAMS is asked for by its command line, which a shell has read already.
+    """Parse a call to one of PROGRAMS that a shell has already split into words. Raises CommandError.
 
-    `answered`: somebody says yes where it asks. Raises CommandError.
+    `answered`: confirmation prompts are answered with yes.
     """
     tool, rest = tool_of(words[0]), words[1:]
     if "\\syswow64\\" in words[0].text.lower():
-        view = 32  # a 32-bit program sees the registry of its kind
+        view = 32  # a 32-bit program sees the 32-bit registry view
     match tool:
         case "reg":
             request = reg_exe.parse(rest, files, view, answered=answered)
@@ -124,7 +124,7 @@ _OUTPUT = re.compile(r"[12]?>>?(?P<to>.*)")
 
 
 def _without_output(words: Sequence[Word]) -> list[Word]:
-    """The words without where the output goes (`>nul 2>&1`), which changes nothing here."""
+    """Remove output redirections such as `>nul 2>&1`, which have no effect here."""
     kept: list[Word] = []
     rest = list(words)
     while rest:
@@ -138,12 +138,12 @@ def _without_output(words: Sequence[Word]) -> list[Word]:
 
 
 def tool_of(word: Word) -> str:
-    r"""What is called, in small letters: `reg` of `C:\Windows\System32\REG.EXE`."""
+    r"""Return the program's name in lowercase: `reg` for `C:\Windows\System32\REG.EXE`."""
     return word.text.lower().replace("/", "\\").rpartition("\\")[2].removesuffix(".exe")
 
 
 def _with_nodes(text: str, request: Request, names: Names) -> Request:
-    r"""The request with the nodes of `\\NODE\HKLM\...` by the names that the cluster gives them."""
+    r"""Replace the node in each `\\NODE\HKLM\...` path with the cluster's name for it."""
     named = {}
     for name in ("target", "source", "left", "right"):
         target = getattr(request, name, None)
@@ -161,7 +161,7 @@ def _with_nodes(text: str, request: Request, names: Names) -> Request:
 
 
 def _words(text: str) -> list[Word]:
-    """The words of a program's line. Raises CommandError where there is more than one on it."""
+    """Split a program's command line. Raises CommandError if it contains several commands."""
     if text.lstrip().startswith("&") and "'" in text:  # only PowerShell has the call operator and single quotes
         return cmdlets.program_words(text)
     words = split(text, carets=True)
@@ -175,7 +175,7 @@ _VARIABLE = re.compile(r"\S*?(%\w+%|\$\w+)")
 
 
 def _told_of_variable(text: str, error: CommandError) -> CommandError:
-    """The error, or what is behind it: the word where it stands has a variable."""
+    """Return a more specific error if the offending word contains a variable, or else `error`."""
     found = _VARIABLE.match(text, error.offset)
     if found is None:
         return error
@@ -183,7 +183,7 @@ def _told_of_variable(text: str, error: CommandError) -> CommandError:
 
 
 def _instead(tool: str, known: Sequence[str]) -> str:
-    """What to write where an unknown command stands."""
+    """Return the hint for an unknown command."""
     if tool in INSTEAD:
         return f"; {INSTEAD[tool]}"
     if tool.startswith("$"):

@@ -1,13 +1,11 @@
-"""`reg.exe`: add, delete, query, import, export, save, restore, copy, compare (facts 108-111).
+"""Parser for `reg.exe`: add, delete, query, import, export, save, restore, copy, compare (facts 108-111).
 
-The switches of query and compare are TechNet's, pages cc742028 and cc742038; that `/s` does not go with a single value
-in a comparison is pg-fl.jp's.
+Errors that do not depend on the registry (an unknown switch, data that does not fit its type) are parse errors.
 
-Errors that need no registry to be seen (a switch that is none, data that does not fit its type) are the line's.
-
-Data: what a type takes is not documented; it follows what Wine's own tests of reg.exe (programs/reg/tests/add.c, which
-are run on Windows as well) expect of Windows after XP: REG_DWORD_BIG_ENDIAN is stored like a REG_DWORD, an odd number
-of hex digits has a nought before it, REG_NONE is text, a REG_DWORD needs its data.
+Sources:  TechNet cc742028 (query) and cc742038 (compare); pg-fl.jp (`compare /s` excludes a single value).
+Data:     the accepted formats are undocumented. They follow what Wine's tests (programs/reg/tests/add.c, also run on
+          Windows) expect after XP: REG_DWORD_BIG_ENDIAN is stored like REG_DWORD, an odd number of hex digits gets a
+          leading zero, REG_NONE is text, and REG_DWORD requires data.
 """
 
 from __future__ import annotations
@@ -52,10 +50,9 @@ SWITCHES = {
 """The switches of each operation, with the number of words that each takes."""
 
 HELP = ("/?", "-?")
-"""What asks a tool for its usage."""
 
 UNMODELLED = ("load", "unload", "flags")
-"""Operations that reg.exe documents and that touch nothing of a checkpoint."""
+"""Documented operations that do not affect checkpoints."""
 
 ARGUMENTS = {
     "import": 1,
@@ -74,7 +71,7 @@ Given = dict[str, Word]
 
 
 def parse(words: Sequence[Word], files: Files, view: int, *, answered: bool = True) -> Request:
-    """What a line after `reg` asks for; `answered`: somebody says yes where it asks. Raises CommandError."""
+    """Parse the arguments of `reg`. `answered`: prompts are answered with yes. Raises CommandError."""
     if not words:
         raise CommandError("missing operation after 'reg'" + hint("", SWITCHES))
     if any(word.text in HELP for word in words[:2]):
@@ -121,7 +118,7 @@ def parse(words: Sequence[Word], files: Files, view: int, *, answered: bool = Tr
 
 
 def _sort(words: Sequence[Word], verb: str) -> tuple[list[Word], Given]:
-    """Arguments and switches. Raises CommandError for what is unknown, missing or too much."""
+    """Separate arguments from switches. Raises CommandError for an unknown, missing or extra one."""
     known = {**SWITCHES[verb], "/reg:32": 0, "/reg:64": 0}
     arguments: list[Word] = []
     given: Given = {}
@@ -155,7 +152,7 @@ def _sort(words: Sequence[Word], verb: str) -> tuple[list[Word], Given]:
 
 
 NAMES_ONLY = "/v alone"
-"""`/v` without a name, which goes with `/f`: look in the names of values only (TechNet cc742028)."""
+"""`/v` without a name, used with `/f`: search only value names (TechNet cc742028)."""
 
 
 def _only_names(rest: Sequence[Word], known: dict[str, int]) -> bool:
@@ -170,7 +167,7 @@ def _usage(verb: str) -> str:
 
 
 def _name(given: Given) -> str | None:
-    """The value that `/v` or `/ve` names; None where neither stands."""
+    """Return the value name from `/v` or `/ve`, or None if neither is given."""
     if "/ve" in given:
         if "/v" in given:
             raise CommandError("/v and /ve cannot be used together; remove one", given["/ve"].offset)
@@ -179,7 +176,7 @@ def _name(given: Given) -> str | None:
 
 
 def _add(goal: Target, given: Given, *, confirmed: bool) -> Request:
-    """A value, by default the key's own: that is written, and emptied, where a key alone is named (fact 183)."""
+    """Parse `reg add`. With only a key, it sets the default value to an empty string (fact 183)."""
     name = _name(given)
     kind = _type(given["/t"]) if "/t" in given else Type.SZ.value
     separator = given["/s"].text if "/s" in given else "\\0"
@@ -187,7 +184,7 @@ def _add(goal: Target, given: Given, *, confirmed: bool) -> Request:
 
 
 def data(kind: int, given: Word | None, separator: str = "\\0") -> Value:
-    """The bytes that `/t` and `/d` say. Raises CommandError for data that does not fit its type."""
+    """Build the value from `/t` and `/d`. Raises CommandError if the data does not fit the type."""
     word = given or Word("", 0)
     match kind:
         case Type.DWORD | Type.DWORD_BIG_ENDIAN:
@@ -208,7 +205,7 @@ def data(kind: int, given: Word | None, separator: str = "\\0") -> Value:
 
 
 def _texts(word: Word, separator: str) -> list[str]:
-    """The texts between separators; one separator may stand at the end. Raises CommandError for an empty text."""
+    """Split REG_MULTI_SZ data. One trailing separator is allowed. Raises CommandError for an empty string."""
     if len(separator) != 1 and separator != "\\0":
         raise CommandError(f"the /s separator must be a single character, found {show(separator)}", word.offset)
     texts = word.text.removesuffix(separator).split(separator)
@@ -227,7 +224,6 @@ SEARCHING = ("/f", "/k", "/d", "/c", "/e", "/t")
 
 
 def _query(goal: Target, given: Given) -> Request:
-    """`reg query`: what is listed, or looked for."""
     separator = given["/se"].text if "/se" in given else "\\0"
     if len(separator) != 1 and separator != "\\0":
         raise CommandError(
@@ -266,7 +262,7 @@ def _type(word: Word) -> int:
 
 
 def _compare(goal: Target, other: Word, given: Given, view: int) -> Request:
-    r"""`reg compare`: the second key may be a machine alone, which means the first one's path there."""
+    r"""Parse `reg compare`. If the second key is only `\\NODE`, it means the first key's path on that node."""
     shown = [each for each in Show if each.value in given]
     if len(shown) > 1:
         raise CommandError(f"{shown[0]} and {shown[1]} cannot be used together; remove one", given[shown[1]].offset)
@@ -288,13 +284,13 @@ def _delete(goal: Target, given: Given) -> Request:
 
 
 def import_file(word: Word, files: Files, view: int) -> ImportFile:
-    """What a `.reg` file of that name changes, in the 64- or 32-bit view. Raises CommandError."""
+    """Build the request that imports a `.reg` file in the 64- or 32-bit view. Raises CommandError."""
     content = _read(files.reg, word)
     return ImportFile(word.text, None if content is None else in_view(content, view), view)
 
 
 def _read(read: Callable[[str], T], word: Word) -> T:
-    """What a file beside the scenario holds. Raises CommandError for one that cannot be used."""
+    """Read a file next to the scenario. Raises CommandError if it is unusable."""
     try:
         return read(word.text)
     except ValueError as error:

@@ -1,6 +1,6 @@
-"""`regedit` at a prompt: a `.reg` file is imported, a key exported; nobody sees a window.
+"""Parser for non-interactive `regedit`: import a `.reg` file or export a key.
 
-Sources:  KB 310516 (`regedit /s FILE`); `/e FILE KEY`, `/a` and `/i`: general knowledge. `regedt32` starts the same.
+Sources:  KB 310516 (`regedit /s FILE`); `/e FILE KEY`, `/a` and `/i`: general knowledge. `regedt32` is equivalent.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ EXPORTS = ("/e", "-e", "/a", "-a")
 
 
 def parse(words: Sequence[Word], files: Files, view: int) -> Request:
-    """What a line after `regedit` asks for; it asks nobody, as the person before it says yes. Raises CommandError."""
+    """Parse the arguments of `regedit`, assuming that the operator confirms any prompt. Raises CommandError."""
     switches = [word for word in words if word.text.lower() in (*IMPORTS, *EXPORTS)]
     rest = [word for word in words if word not in switches]
     exports = any(word.text.lower() in EXPORTS for word in switches)

@@ -1,9 +1,8 @@
-"""What a typed command asks for: the commands of both generations as plain data.
+"""Requests: parsed commands as plain data, independent of the tool and the Windows version.
 
-`reg.exe`, `cluster.exe`, the cmdlets and `net` are spelled differently and ask for the same things;
-`failsim.commands.parse` reads the spellings, the world carries the requests out. A request that no state
-of the cluster could satisfy (an unknown resource, data out of range) never becomes one: that is an error
-of the scenario, with its place.
+`reg.exe`, `cluster.exe`, `net` and the cmdlets have different syntax for the same requests. `failsim.commands.parse`
+builds them and the simulator executes them. A command that no cluster state could satisfy (an unknown resource, data
+out of range) never becomes a request; it is a scenario error with a position.
 
 Units: `wait` is in microseconds; None: return when the request is accepted; `FOREVER`: wait without limit.
 """
@@ -23,22 +22,21 @@ FOREVER = 2**62
 
 
 STATE_WAIT = 10_000_000
-"""`cluster.exe` waits so long by itself at `/online` and `/offline` (fact 182); a group, too."""
+"""The default wait of `cluster.exe` for `/online` and `/offline` (fact 182), also used for groups."""
 
 
 QUORUM = "Q:\\MSCS"
-"""The store's folder on the quorum disk, as people type it (assumed: the letter is the custom)."""
+"""The checkpoint folder on the quorum disk (assumed: the conventional drive letter)."""
 
 
 CANCELLED = "The operation was cancelled."
-"""What reg says where its question is not answered with yes; its status is 0 then (Wine's tests of reg.exe)."""
+"""reg's output when its prompt is not confirmed. The exit code is then 0 (Wine's tests of reg.exe)."""
 
 UNANSWERED = "the command asks for confirmation and gets no answer; add /f to skip the prompt"
-"""Why nothing has changed then."""
 
 
 class Shell(StrEnum):
-    """Which tool was typed: decides the words of its output and its exit status."""
+    """The tool that was called, which determines the output text and the exit code."""
 
     REG = "reg"
     CLUSTER = "cluster"
@@ -58,10 +56,10 @@ class Target(msgspec.Struct, frozen=True):
 
 
 class CreateKey(msgspec.Struct, frozen=True, tag=True):
-    """`reg add KEY`, `New-Item`. `may_exist` False: fails where the key is there (New-Item without -Force).
+    """`reg add KEY`, `New-Item`. `may_exist` False: fails if the key exists (New-Item without -Force).
 
-    `parents` False: the parent must exist (New-Item without -Force). `default`: the default value it gets (-Value).
-    `opens`: a key that is there stays as it is in PowerShell too (.NET's CreateSubKey).
+    `parents` False: the parent must exist (New-Item without -Force). `default`: its default value (-Value).
+    `opens`: an existing key is left unchanged, even in PowerShell (.NET's CreateSubKey).
     """
 
     target: Target
@@ -75,8 +73,8 @@ class SetValue(msgspec.Struct, frozen=True, tag=True):
     """`reg add /v`, `Set-ItemProperty`, `New-ItemProperty`; "" is the default value.
 
     `creates_key` False: the key must exist. `may_exist` False: the value must not (New-ItemProperty without -Force).
-    `keeps_type`: a value that is there keeps its type if the data fits it (Set-ItemProperty without -Type).
-    `confirmed` False: reg asks whether to overwrite a value that is there, and nobody says yes.
+    `keeps_type`: an existing value keeps its type if the data fits it (Set-ItemProperty without -Type).
+    `confirmed` False: reg's prompt to overwrite an existing value is not confirmed.
     """
 
     target: Target
@@ -109,10 +107,10 @@ class DeleteKey(msgspec.Struct, frozen=True, tag=True):
 
 
 class ImportFile(msgspec.Struct, frozen=True, tag=True):
-    r"""`reg import FILE`, `regedit /s FILE`. `content` is None for a file of the run: from `reg export`, or an undo
-    file of a policy. `view` 32: below Wow6432Node, as a 32-bit program has it (`/reg:32`).
+    r"""`reg import FILE`, `regedit /s FILE`. `view` 32: under Wow6432Node, as for a 32-bit program (`/reg:32`).
 
-    Undo files lie on the quorum disk: `Q:\MSCS\RESOURCE\0000000N-undo-K.reg`, RESOURCE a name or GUID.
+    `content` is None for a file that the run creates: an export, or a policy's undo file. Undo files are on the quorum
+    disk, at `Q:\MSCS\RESOURCE\0000000N-undo-K.reg`, where RESOURCE is a name or GUID.
     """
 
     file: str
@@ -121,7 +119,7 @@ class ImportFile(msgspec.Struct, frozen=True, tag=True):
 
 
 class ExportKey(msgspec.Struct, frozen=True, tag=True):
-    """`reg export KEY FILE`: into the run's own files, never onto the disk of whoever runs the scenario."""
+    """`reg export KEY FILE`: writes a simulated file, never one on the real disk."""
 
     target: Target
     file: str
@@ -129,7 +127,7 @@ class ExportKey(msgspec.Struct, frozen=True, tag=True):
 
 
 class SaveKey(msgspec.Struct, frozen=True, tag=True):
-    """`reg save KEY FILE`: the key's tree without volatile keys, into the run's own files."""
+    """`reg save KEY FILE`: writes the key's tree, without volatile keys, to a simulated file."""
 
     target: Target
     file: str
@@ -137,9 +135,9 @@ class SaveKey(msgspec.Struct, frozen=True, tag=True):
 
 
 class RestoreKey(msgspec.Struct, frozen=True, tag=True):
-    """`reg restore KEY FILE`: RegRestoreKey, which no watch sees (fact 103).
+    """`reg restore KEY FILE`: RegRestoreKey, which triggers no change notification (fact 103).
 
-    `content` is None where an earlier step of the run writes the file.
+    `content` is None if an earlier step of the run writes the file.
     """
 
     target: Target
@@ -156,7 +154,7 @@ class CopyKey(msgspec.Struct, frozen=True, tag=True):
 
 
 class Show(StrEnum):
-    """What `reg compare` prints of what it compared (TechNet cc742038)."""
+    """The output mode of `reg compare` (TechNet cc742038)."""
 
     ALL = "/oa"
     DIFFERENCES = "/od"
@@ -175,9 +173,9 @@ class CompareKeys(msgspec.Struct, frozen=True, tag=True):
 
 
 class Search(msgspec.Struct, frozen=True):
-    """What `reg query /f` looks for: text in names of keys (`/k`), of values (`/v`), in data (`/d`), or in all three.
+    """A `reg query /f` search: in key names (`/k`), value names (`/v`), data (`/d`), or all three.
 
-    `types`: only in values of these (`/t`). `*` and `?` in the text are wildcards (fact 110).
+    `types`: only values of these types (`/t`). `*` and `?` in the text are wildcards (fact 110).
     """
 
     text: str = "*"
@@ -190,7 +188,7 @@ class Search(msgspec.Struct, frozen=True):
 
 
 class Listing(StrEnum):
-    """What a query lists."""
+    """The scope of a query's output."""
 
     KEY = "key"  # the key with its values, and the names of the keys below (reg query; with recurse: all of them)
     VALUES = "values"  # the key with its values (Get-ItemProperty, Get-Item)
@@ -215,10 +213,7 @@ class QueryKey(msgspec.Struct, frozen=True, tag=True):
 
 
 class CopyValue(msgspec.Struct, frozen=True, tag=True):
-    """`Copy-ItemProperty`, `Move-ItemProperty`, `Rename-ItemProperty`: `moves`: the first one goes.
-
-    `new_name`: what it is called there.
-    """
+    """`Copy-ItemProperty`, `Move-ItemProperty`, `Rename-ItemProperty`. `moves`: the source is deleted."""
 
     source: Target
     name: str
@@ -235,9 +230,9 @@ class ClearValue(msgspec.Struct, frozen=True, tag=True):
 
 
 class CopyItem(msgspec.Struct, frozen=True, tag=True):
-    """`Copy-Item`, `Move-Item`, `Rename-Item`: into the target where that is there, else under its name.
+    """`Copy-Item`, `Move-Item`, `Rename-Item`: copies into the target if it exists, otherwise creates it.
 
-    `recurse`: with the keys below. `moves`: the first one goes. `renames`: the target must not be there.
+    `recurse`: include subkeys. `moves`: the source is deleted. `renames`: the target must not exist.
     """
 
     source: Target
@@ -248,7 +243,7 @@ class CopyItem(msgspec.Struct, frozen=True, tag=True):
 
 
 class Nothing(msgspec.Struct, frozen=True, tag=True):
-    """What changes nothing and says this: help, a log that is written, a question that nobody answers with yes."""
+    """A no-op that prints `output`: help, writing a log, or an unconfirmed prompt."""
 
     output: str = ""
 
@@ -270,9 +265,9 @@ class ResourceVerb(StrEnum):
 
 
 class OnResource(msgspec.Struct, frozen=True, tag=True):
-    """`cluster resource R /online` and its like, `Start-ClusterResource`.
+    """A resource command such as `cluster resource R /online` or `Start-ClusterResource`.
 
-    `resource` None, with what only lists: all of them. `name`: the one property, or a pattern of checkpoints.
+    `resource` None (listing verbs only): all resources. `name`: one property, or a checkpoint pattern.
     """
 
     verb: ResourceVerb
@@ -320,9 +315,9 @@ class GroupVerb(StrEnum):
 
 
 class OnGroup(msgspec.Struct, frozen=True, tag=True):
-    """`cluster group G /moveto:NODE` and its like. `node` None with MOVE: the best other node.
+    """A group command such as `cluster group G /moveto:NODE`. `name`: one property.
 
-    With STATUS: of the groups that this node owns. `name`: the one property.
+    With MOVE, `node` None means the best other node. With STATUS, `node` selects the groups that it owns.
     """
 
     verb: GroupVerb
@@ -344,7 +339,7 @@ class NodeVerb(StrEnum):
 
 
 class Failback(StrEnum):
-    """Whether the groups that were drained from a node return when it is resumed: at once, or as each is set to."""
+    """Whether drained groups return when their node is resumed: never, at once, or by each group's policy."""
 
     NO = "NoFailback"
     IMMEDIATE = "Immediate"
@@ -352,12 +347,12 @@ class Failback(StrEnum):
 
 
 class OnNode(msgspec.Struct, frozen=True, tag=True):
-    """`cluster node N /pause`, `Suspend-ClusterNode`; START and STOP: the cluster service, `net start|stop clussvc`.
+    """`cluster node N /pause`, `Suspend-ClusterNode`; START and STOP: the Cluster service, `net start|stop clussvc`.
 
-    `node` None: the node on which the command is typed (with STATUS: all nodes). `columns`: what is shown of each, if
-    not the usual. DRAIN, `Suspend-ClusterNode -Drain`: paused, and its groups move, `to` a node if one is named.
-    `failback`, `Resume-ClusterNode -Failback`: whether those that were drained return.
-    `clears_quarantine`, `Start-ClusterNode -ClearQuarantine`: the node may join again, however often it has failed.
+    `node` None: the local node (with STATUS: all nodes). `columns`: the properties to show, if not the default.
+    DRAIN (`Suspend-ClusterNode -Drain`) pauses the node and moves its groups, to the node `to` if given.
+    `failback` (`Resume-ClusterNode -Failback`): whether drained groups return.
+    `clears_quarantine` (`Start-ClusterNode -ClearQuarantine`): the node may rejoin, however often it has failed.
     """
 
     verb: NodeVerb
@@ -382,9 +377,9 @@ class OnCluster(msgspec.Struct, frozen=True, tag=True):
 
 
 class ReadEventLog(msgspec.Struct, frozen=True, tag=True):
-    """`Get-EventLog System`: what the logs of these nodes say; none: of the node on which it is typed.
+    """`Get-EventLog System` on these nodes, or on the local node if there are none.
 
-    `newest`: so many entries of each. `by_time`: those of all nodes by their stamps, the oldest first.
+    `newest`: the maximum entries per node. `by_time`: merge all nodes' entries by timestamp, oldest first.
     """
 
     nodes: tuple[str, ...] = ()
@@ -413,9 +408,9 @@ class ServiceVerb(StrEnum):
 
 
 class OnService(msgspec.Struct, frozen=True, tag=True):
-    r"""`net start|stop SERVICE`, `Restart-Service`: the service itself, behind the cluster's back (fact 140).
+    r"""`net start|stop SERVICE`, `Restart-Service`: acts on the service directly, bypassing the cluster (fact 140).
 
-    `node` None: on the node on which it is typed; `sc \\NODE2 stop SERVICE` names another.
+    `node` None: the local node. `sc \\NODE2 stop SERVICE` names another.
     """
 
     resource: str
@@ -441,7 +436,7 @@ RegistryRequest = (
     | CopyItem
     | Nothing
 )
-"""What reads or writes a node's registry."""
+"""A request that reads or writes a node's registry."""
 
 Request = (
     RegistryRequest
@@ -460,7 +455,7 @@ Request = (
 
 
 class Shutdown(msgspec.Struct, frozen=True):
-    """How a machine shuts down: after `delay`. `waits`: the command returns only when that, or the restart, is over."""
+    """A machine shutdown after `delay`. `waits`: the command blocks until the shutdown or restart completes."""
 
     restarts: bool
     delay: int = 0
@@ -468,7 +463,7 @@ class Shutdown(msgspec.Struct, frozen=True):
 
 
 class Command(msgspec.Struct, frozen=True):
-    """One typed line: its text as typed, the tool it calls and what it asks for.
+    """A parsed line: its original text, the tool that it calls, and its request.
 
     `cluster`: the cluster that it names, if any. `shutdown`: it stops a node by shutting its machine down.
     """

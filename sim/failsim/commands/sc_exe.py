@@ -1,9 +1,9 @@
-"""`sc`: a service is started, stopped, asked for or set up, on this node or another.
+r"""Parser for `sc`: start, stop, query or configure a service on a local or remote node.
 
-It returns at once, where `net` waits until the service has stopped.
+`sc` returns at once, whereas `net` waits until the service has stopped.
 
-Sources:  learn.microsoft.com windows-commands sc-config, sc-query; the numbers of `Start`: fact 140 and the registry's
-          page of CurrentControlSet\\Services.
+Sources:  learn.microsoft.com windows-commands sc-config, sc-query; the `Start` values: fact 140 and the registry
+          reference for CurrentControlSet\Services.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ START = {"boot": 0, "system": 1, "auto": 2, "delayed-auto": 2, "demand": 3, "dis
 
 
 def parse(words: Sequence[Word], names: Names) -> Request:
-    """What a line after `sc` asks for. Raises CommandError."""
+    """Parse the arguments of `sc`. Raises CommandError."""
     rest = list(words)
     node = None
     if rest and rest[0].text.startswith("\\\\"):
@@ -55,7 +55,7 @@ def parse(words: Sequence[Word], names: Names) -> Request:
 
 
 def _config(service: Word, options: Sequence[Word], node: str | None) -> Request:
-    """`sc config SERVICE start= demand`, with or without the blank: a value of the service's own key."""
+    """Parse `sc config SERVICE start= demand` (the space is optional) into a write to the service's key."""
     text = " ".join(option.text for option in options)
     name, _, value = text.partition("=")
     if name.strip().lower() != "start":

@@ -1,10 +1,10 @@
-"""Which service a name means, and whether that service can belong to a resource of the cluster.
+"""Resolution of service names, and of whether a service can belong to a cluster resource.
 
 `net` and the cmdlets accept a service's display name as well as its name (the pages of Stop-Service and net stop).
 
-Assumed:  a resource that does not state its service runs one of its own name, or one that is not known. A display name
-          that is not known has a space in it, or resembles the name of the service, its resource or a group. No
-          resource runs one of `OF_WINDOWS` unless it says so. The names in the tables are general knowledge.
+Assumed:  a resource that does not state its service runs one with the resource's name, or an unknown one. An unknown
+          display name contains a space, or resembles the name of the service, its resource or a group. No resource
+          runs one of `LOCAL_SERVICES` unless it says so. The names in the tables are general knowledge.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ OF_WINDOWS = {
     "microsoft monitoring agent": "healthservice", "sms agent host": "ccmexec", "print spooler": "spooler",
     "world wide web publishing service": "w3svc",
 }  # fmt: skip
-"""Services that run on each server by itself, by display name."""
+"""Services that run independently on each server, by display name."""
 
 _NEEDED_BY_CLUSTER = ("rpcss", "dcomlaunch", "lanmanserver", "server", "netft", "clusdisk", "clusnet", "netman")
 """Stopping one of these can stop the cluster service, which depends on it."""
@@ -43,7 +43,7 @@ _WITHOUT_SERVICE = WITHOUT_SETTINGS | {
 
 
 def service_name(name: str) -> str:
-    """One name in lowercase for a service, whichever of its two is given: `mssql$crm` for `SQL Server (CRM)`."""
+    """Return the lowercase service name for a name or display name: `mssql$crm` for `SQL Server (CRM)`."""
     folded = name.lower()
     sql = _OF_SQL.fullmatch(folded)
     if sql is None:
@@ -93,7 +93,7 @@ def _display_name(service: str) -> str:
 
 
 def doubt_about(name: str, matches: Callable[[str], object], names: Names, *, display: bool) -> str:
-    """Why a name or pattern may also mean a service that matters to the cluster; empty: it certainly does not."""
+    """Return why a name or pattern may match a service that matters to the cluster, or "" if it cannot."""
     if any(map(matches, _NEEDED_BY_CLUSTER)):
         return "the Cluster service may depend on this service"
     plain = service_name(name)
@@ -111,7 +111,7 @@ def doubt_about(name: str, matches: Callable[[str], object], names: Names, *, di
 
 
 def unknown_service(word: Word, names: Names) -> CommandError:
-    """The error for a name that `clustered` does not find. Its code tells whether the service may be clustered."""
+    """Return the error for an unresolved service name. Its code tells whether the service may be clustered."""
     problem = f"unknown service {show(word.text)}{hint(word.text, (CLUSTER_SERVICE[0], *names.services))}"
     doubt = doubt_about(word.text, word.text.lower().__eq__, names, display=False)
     return CommandError(problem, word.offset, Code.UNCERTAIN_SERVICE if doubt else Code.UNCLUSTERED_SERVICE)

@@ -61,7 +61,7 @@ def how_to_declare(name: str) -> str:
 
 
 def condition_of(name: str) -> str:
-    """When a command is harmless, if that depends on its arguments; otherwise empty."""
+    """Describe the arguments with which a command is harmless; "" if that does not depend on them."""
     rule = _BY_NAME.get(command_name(name), ALWAYS)
     return "" if rule is ALWAYS else rule.when.replace("`", "'") + " (and without piped input)" * rule.runs_input
 
@@ -303,7 +303,7 @@ _QUERIES = {
 """Command lines of the modelled programs that only read; `?` is an unknown word."""
 
 ASKING = _words("comp fc netstat nltest nslookup ping query quser qwinsta tasklist where wmic")
-"""Harmless programs whose exit code says what they found. The others are assumed to succeed."""
+"""Harmless programs whose exit code reports a result. The others are assumed to succeed."""
 
 IDLE = (
     *("rem", "#", "echo", "write-host", "write-output", "write-verbose", "write-warning", "read-host", "pause"),

@@ -1,8 +1,8 @@
-"""What was typed into a shell, or stands in a script: commands with their places, and nothing around them.
+"""Extraction of commands, with their source positions, from terminal transcripts and scripts.
 
-Knows:    remarks, `^` and a backtick that continue a line, and blocks for other nodes, which hold several.
+Supports: comments, line continuation with `^` or a backtick, and multi-line blocks for remote nodes.
 Sources:  about_Line_Editing and about_Comments of Windows PowerShell 5.1; cmd.exe's `help cmd`.
-Errors:   `ScenarioError` for bytes that are no text, and for a format that is not supported (`formats`).
+Errors:   `ScenarioError` for binary data, and for an unsupported format (`formats`).
 """
 
 from __future__ import annotations
@@ -23,17 +23,17 @@ SESSION = re.compile(
     r"(?:Enter-PSSession|etsn)\s+(?:[^;|]*?-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"'-][^\s\"']*).*",
     re.IGNORECASE,
 )
-"""What has the lines after it typed on another node, until one of LEAVES."""
+"""The start of a remote session, which lasts until one of EXIT_COMMANDS."""
 
 _AT_KEY = re.compile(r"\bPS (HKLM:[^>]*)>", re.IGNORECASE)
-"""A prompt that says in which key somebody is."""
+"""A prompt whose current location is a registry key."""
 
 _LOOP = re.compile(r"\bfor\s+(?:/[a-z]\s+)?(?:\"[^\"]*\"\s+)?%[a-z]\s+in\b", re.IGNORECASE)
 _LETTER = re.compile(r"(?<!%)%(?=(?:~[a-z]*)?[a-z](?![\w%]))", re.IGNORECASE)
 
 _GOES_ON = re.compile(r"(?:(?<=\s)`|\^)\Z")
 _ASKS_FOR_MORE = re.compile(r"(?:>>|More\?) ?")
-"""What a shell prints before the rest of a line."""
+"""A continuation prompt."""
 
 _BLOCK = re.compile(rf"(?:{PROMPT.pattern})?(?:Invoke-Command|icm)\b", re.IGNORECASE)
 """A command whose braces may hold several lines."""
@@ -41,13 +41,13 @@ _BLOCK = re.compile(rf"(?:{PROMPT.pattern})?(?:Invoke-Command|icm)\b", re.IGNORE
 _STARTS = (
     *("ping", "timeout", "sleep", "etsn", "icm", "psexec", "winrs", "ssh", "shutdown", "cmd", "powershell", "pwsh"),
 )
-"""What begins a command, besides the programs that change something themselves."""
+"""First words of commands, apart from the modelled programs."""
 
 _CMDLET = re.compile(r"[a-z]+-[a-z]+\b", re.IGNORECASE)
 
 
 class Typed(Item):
-    """A text as it was typed; `parts`: offset, line and column of each piece of it that begins on a line of its own."""
+    """A logical line. `parts`: the offset, line and column of each physical line in it."""
 
     __slots__ = ("parts",)
 
@@ -61,7 +61,7 @@ class Typed(Item):
         return line, column + max(0, offset) - start
 
     def cut(self, start: int, end: int | None = None) -> Typed:
-        """What stands between two characters of it, without the blanks around."""
+        """Return a stripped slice that keeps its source positions."""
         text = self.value[start:end]
         start += len(text) - len(text.lstrip())
         later = [(offset - start, line, column) for offset, line, column in self.parts if offset > start]
@@ -69,12 +69,12 @@ class Typed(Item):
 
 
 def text_of(data: bytes | str, file: str, code_page: int = WESTERN) -> str:
-    """The text of a file as an editor, a shell or a mail program saved it, with LF endings. Raises ScenarioError."""
+    """Decode a file that an editor, shell or mail program saved, with LF endings. Raises ScenarioError."""
     return read_saved(data, file, code_page).text
 
 
 def lines(text: str) -> Iterator[Typed]:
-    """The lines that say something, each with those that continue it."""
+    """Yield the non-blank lines, each joined with its continuation lines."""
     whole, parts = "", list[tuple[int, int, int]]()
     every = re.split(r"\r\n|\r|\n", text)
     for number, line in enumerate(every, 1):
@@ -100,7 +100,7 @@ def lines(text: str) -> Iterator[Typed]:
 
 
 def behind_prompts(text: str) -> str:
-    """The script that somebody has typed in a terminal: no prompts and no output; all stands on its line."""
+    """Convert a transcript to a script by removing prompts and output. Line numbers are preserved."""
     found: list[str] = []
     node: str | None = None
     key = ""
@@ -115,7 +115,7 @@ def behind_prompts(text: str) -> str:
             typed = ""
         typed, key = where_it_stands(prompt, typed, key)
         if typed.strip() and there != node:
-            # A session knows its own variables, as a block does that is sent there.
+            # A session has its own variables, like a remote script block.
             typed = ("}; " if node else "") + (f"Invoke-Command {there} {{ " if there else "") + typed
             node = there
         found.append(" " * prompt.end() + typed if typed else "")
@@ -123,14 +123,14 @@ def behind_prompts(text: str) -> str:
 
 
 def where_it_stands(prompt: re.Match[str], typed: str, key: str) -> tuple[str, str]:
-    """What was typed behind a prompt, with the way to the key that the prompt names, and that key; `key`: the last."""
+    """Prepend `Set-Location` if the prompt's key differs from `key`. Return the command and the new key."""
     at = _AT_KEY.search(prompt[0])
     now = at[1] if at else ""
     return (f"Set-Location '{now or 'C:'}'; {typed}", now) if typed.strip() and now != key else (typed, key)
 
 
 def in_sessions(text: str) -> str:
-    """The script that is typed in PowerShell: what a session on another node is told is a block that is sent there."""
+    """Rewrite each `Enter-PSSession` session as an `Invoke-Command` block."""
     found, there = [], False
     for line in text.split("\n"):
         opened = SESSION.fullmatch(line.strip())
@@ -146,23 +146,23 @@ def in_sessions(text: str) -> str:
 
 
 def as_in_a_file(text: str) -> str:
-    """What is typed at cmd.exe as a batch file has it: there a loop's letter has two signs, `%%i`."""
+    """Convert interactive cmd.exe syntax to batch syntax: a loop variable `%i` becomes `%%i`."""
     return "\n".join(_LETTER.sub("%%", line) if _LOOP.search(line) else line for line in text.split("\n"))
 
 
 def tool_of(line: Typed) -> str:
-    """What is called, in small letters: `echo` of `echo.`, `reg` of `REG.EXE add`."""
+    """Return the command's name in lowercase: `echo` for `echo.`, `reg` for `REG.EXE add`."""
     return re.split(r"[\s.:,;(]", line.value.lower(), maxsplit=1)[0]
 
 
 def begins_a_command(line: Typed) -> bool:
-    """Whether a line is none of what commands print, as far as its first word tells."""
+    """Return whether a line is a command rather than output, judging by its first word."""
     if re.fullmatch(r"[A-Z][a-z]+|\w+-click\b.*", line.value):
         return False  # `Timeout` above a column, `Right-click ...`
     return tool_of(line) in (*PROGRAMS, *_STARTS, *IDLE) or _CMDLET.match(line.value) is not None
 
 
 def _open(text: str) -> int:
-    """How many braces a text leaves open."""
+    """Return the number of unclosed braces."""
     bare = re.sub(r"\"[^\"]*\"|'[^']*'", "", text)
     return bare.count("{") - bare.count("}")

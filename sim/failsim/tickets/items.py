@@ -11,7 +11,7 @@ from failsim.tickets.entities import Thing
 
 
 class Left(Struct, frozen=True):
-    """An instruction that is not understood and could change something. `given`: the conditions under which it applies."""
+    """An instruction that is not understood and could change something. `given`: its conditions."""
 
     line: int
     text: str

@@ -272,6 +272,6 @@ def _indent(line: str) -> int:
 
 
 def _open(text: str) -> int:
-    """How many braces a line leaves open."""
+    """Return the number of unclosed braces."""
     bare = re.sub(r"\"[^\"]*\"|'[^']*'", "", text)
     return bare.count("{") - bare.count("}")
