@@ -1,1 +1,1 @@
-"""The scenario language: YAML and typed commands in, plain data out."""
+"""The scenario language: parses YAML and commands into plain data."""

@@ -1,9 +1,8 @@
-"""Scenarios from YAML: `load` reads a file, `loads` a text; the result is data that can be run.
+"""Scenario loader: `load` reads a YAML file, `loads` a string.
 
-What a schema can say is said there (`failsim.scenario.schema`); here is what needs the whole: names that must exist,
-labels, order of times, files beside the scenario. The first mistake is reported, with its place.
+After schema validation (`failsim.scenario.schema`), it checks names, labels, the order of times and referenced files.
 
-Errors: `ScenarioError`. Nothing is written, and no file outside the scenario's folder is read.
+Errors: `ScenarioError`, for the first error. Nothing is written, and no file outside the scenario's folder is read.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ from failsim.syntax.yaml_document import Item, ScenarioError, compose, read_byte
 from failsim.text import WESTERN, is_code_page
 
 NO_FILE = "<scenario>"
-"""How a text without a file is called where a mistake in it is reported."""
+"""The file name in error messages for a scenario that has no file."""
 
 
 def load(path: str | Path) -> Scenario:
@@ -53,7 +52,7 @@ def loads(text: str | bytes, *, file: str = NO_FILE, folder: Path | None = None)
 
 
 def of_document(document: Item, folder: Path | None = None) -> Scenario:
-    """The scenario that a document says, without a file. Raises ScenarioError."""
+    """Build a scenario from a parsed document. Raises ScenarioError."""
     check(document, NO_FILE)
     return _scenario(Source(NO_FILE, folder), document, "")
 

@@ -1,6 +1,6 @@
-"""A scenario as data: what the YAML loader fills and what a run reads.
+"""The scenario data model, which the loader fills and a run reads.
 
-Units: every time is in integer microseconds of simulated time; a `Window` of them is a choice of the run.
+Units: times are integer microseconds of simulated time. A `Window` is a range from which the run chooses.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from failsim.text import WESTERN
 
 
 class FaultKind(StrEnum):
-    """What can break, and what mends it."""
+    """The kinds of fault and of recovery."""
 
     CRASH = "crash"
     BOOT = "boot"
@@ -50,7 +50,7 @@ class FaultKind(StrEnum):
 
 
 class Place(msgspec.Struct, frozen=True):
-    """Where something stands in the scenario's file: line and column from 1 (0: built without a file)."""
+    """A line and column in the scenario file, from 1 (0: built without a file)."""
 
     line: int = 0
     column: int = 0
@@ -71,11 +71,10 @@ class App(msgspec.Struct, frozen=True):
 
 
 class Script(msgspec.Struct, frozen=True):
-    """A shell runs a text on `node`: what it types next depends on what it was told.
+    """A script that a shell runs on `node`.
 
-    `shell`: `powershell` or `cmd`. `name`: how people call the text. `pace`: what passes after each command, where
-    somebody types it. `files`: those that it names, by their names in small letters. `code_page`: that of files in
-    ANSI. `inputs`: what the user supplies.
+    `shell`: `powershell` or `cmd`. `name`: its display name. `pace`: the delay after each command typed by hand.
+    `files`: the files that it names, by lowercase name. `code_page`: for ANSI files. `inputs`: supplied by the user.
     """
 
     shell: str
@@ -89,10 +88,10 @@ class Script(msgspec.Struct, frozen=True):
 
 
 class Fault(msgspec.Struct, frozen=True):
-    """Something breaks, or is mended. `lasts` None: until its opposite or the end.
+    """A fault or a recovery. `lasts` None: until the opposite step or the end of the run.
 
-    `between`: groups of nodes; no network connects those of different groups, or only `network`; `one_way`: the first
-    group hears nothing of the second, which hears it. `share`: so many of so many heartbeats are lost.
+    `between`: groups of nodes, disconnected from each other on all networks or only on `network`. `one_way`: only
+    traffic from the second group to the first is lost. `share`: the fraction of heartbeats lost.
     """
 
     kind: FaultKind
@@ -109,7 +108,7 @@ class Fault(msgspec.Struct, frozen=True):
 
 
 class At(msgspec.Struct, frozen=True):
-    """At a time of its own, whatever the other steps do."""
+    """An absolute start time, independent of other steps."""
 
     time: Span
 
@@ -130,7 +129,7 @@ class Step(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class May(msgspec.Struct, frozen=True, kw_only=True):
-    """What may happen in a run at any time, at most so many times: a fault, or what somebody else types."""
+    """A fault or command that may occur at any time in a run, up to `at_most` times."""
 
     act: Fault | Do
     at_most: int = 1
@@ -138,18 +137,18 @@ class May(msgspec.Struct, frozen=True, kw_only=True):
 
 
 HIVES = (("SAM",), ("SECURITY",), ("SOFTWARE",), ("SYSTEM", "ControlSet001", "Services"))
-"""What HKEY_LOCAL_MACHINE has on every machine, as far as it matters here: nobody can create them (fact 96)."""
+"""The relevant keys that every machine has under HKEY_LOCAL_MACHINE. They cannot be created (fact 96)."""
 
 
 class Scenario(msgspec.Struct, frozen=True, kw_only=True, dict=True):
-    """A cluster, what is in its registries before it forms, what happens, and what is expected.
+    """A cluster, its initial registries, the steps to run, and the expectations.
 
     `registry` maps a node's name to the tree of its HKEY_LOCAL_MACHINE. `until` None: 60 s after the last step.
-    `choices` are pinned: what each run of it takes under these names (`failsim.driver.core.choices`).
-    `generation`: the one that it was put under, if that is not its own.
+    `choices`: values pinned for every run, by choice name (`failsim.driver.core.choices`).
+    `generation`: the profile that overrides the scenario's own, if any.
     `file` is the path as given (empty: built without a file), `sha256` the digest of the file's bytes.
-    `text` is the YAML itself where it needs no file beside it (empty: it does, or was built without).
-    `code_page`: that of files in ANSI. `remarks`: what somebody should know of the files that were read, a line each.
+    `text` is the YAML source if it is self-contained; otherwise empty.
+    `code_page`: for ANSI files. `remarks`: one-line notices about the files that were read.
     """
 
     title: str
@@ -179,12 +178,12 @@ class Scenario(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def machines(self) -> dict[str, KeyTree]:
-        """Each node's registry when time starts: that of a machine that runs Windows, whose hives are there."""
+        """Each node's initial registry, with the standard hives added."""
         return {node: _with_hives(self.registry.get(node, EMPTY)) for node in self.cluster.nodes}
 
     @property
     def scripted(self) -> bool:
-        """Whether a step is a script, of which lines may be passed over."""
+        """Whether any step is a script, whose lines may be skipped."""
         return any(isinstance(step.act, Script) for step in self.steps)
 
     @cached_property

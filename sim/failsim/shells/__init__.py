@@ -1,1 +1,1 @@
-"""The shells that run a procedure: what a script types next depends on what it was told before."""
+"""Interpreters for PowerShell scripts, batch files and tickets, and their protocol with the simulator."""

@@ -1,4 +1,4 @@
-"""The part of the account that is the same for every shell: `failsim: harmless` comments, and default remedies."""
+"""Command accounting shared by all shells: `failsim: harmless` comments and default remedies."""
 
 from __future__ import annotations
 
@@ -46,13 +46,13 @@ def _is_marked(location: Location, text: str, surroundings: Surroundings) -> boo
 
 
 def entry_of(asked: PassOver) -> Entry:
-    """The entry of the account for a command that is passed over."""
+    """Return the account entry for a skipped command."""
     location = asked.location or Location(asked.line)
     return Entry(Status.UNRESOLVED, location, asked.text, asked.why, asked.remedy, code=asked.code)
 
 
 def settled(asked: Ask, text: str, surroundings: Surroundings) -> Ask:
-    """An unresolved command with its remedy, or as an assumption if a comment in `text` declares it harmless."""
+    """Add a remedy to an unresolved command, or make it an assumption if a comment declares it harmless."""
     if isinstance(asked, PassOver):
         entry = entry_of(asked)
     elif isinstance(asked, Note) and asked.entry.status is Status.UNRESOLVED:

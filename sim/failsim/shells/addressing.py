@@ -1,4 +1,4 @@
-"""Commands of a script that address another cluster are not run on the simulated one."""
+"""Rewrite rule that skips commands addressed to a cluster other than the simulated one."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Addressing(Struct, frozen=True):
     local: bool = False
 
     def rewrite(self, asked: Ask, line: int, names: Names) -> tuple[Addressing, tuple[Ask | Answer, ...]]:
-        """The next state, and what takes the place of an ask (see `failsim.shells.rewriting`)."""
+        """Return the next state and the replacement for a request (see `failsim.shells.rewriting`)."""
         if not isinstance(asked, Enter | Look) or isinstance(asked.command.request, RegistryRequest):
             return self, (asked,)
         command, name = asked.command, asked.command.cluster

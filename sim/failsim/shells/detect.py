@@ -60,6 +60,7 @@ _REDIRECTED = re.compile(r"[A-Za-z]:.*(?:\s\d?>|\s[-/]\w|\.(?:exe|com|cmd|bat|ps
 _POWERSHELL = re.compile(
     r"[$(\[{&]|(?:if|while|for|switch)\s*\(|(?:[a-z]+-[a-z]+|icm|sleep|iex|foreach|%|\?)(?=\s|\Z)", re.IGNORECASE
 )
+"""The start of a PowerShell statement: `$x`, `if (`, `Get-Item`."""
 _IN_POWERSHELL = re.compile(
     r"""(?:"[^"]*"|'[^']*'|[^"'])*?(?:;|\s\#|\|\s*(?:[a-z]+-[a-z]|%|\?|ft\b|fl\b))""", re.IGNORECASE
 )
@@ -76,7 +77,7 @@ _DECIDES = {
         re.IGNORECASE | re.MULTILINE,
     ),
 }
-"""Lines that only a shell can follow: what they set, decide or repeat."""
+"""Assignments and control flow, which need an interpreter: `$x = 1`, `foreach (`, `set A=1`, `goto end`."""
 
 
 def detect(text: str, file: str, surroundings: Surroundings, *, line_by_line: bool = True) -> Detected:
@@ -101,12 +102,12 @@ def as_script(detected: Detected) -> str:
 
 
 def is_script(file: str) -> bool:
-    """Whether a file is a script, by its name: a shell runs it without a pause."""
+    """Return whether the file name has a script suffix. Scripts run without pauses between commands."""
     return PureWindowsPath(file).suffix.lower() in _ENDINGS
 
 
 def is_transcript(text: str) -> bool:
-    """Whether a text shows what was typed, behind prompts."""
+    """Return whether any line starts with a shell prompt."""
     return any(PROMPT.match(line.value) for line in lines(text))
 
 
@@ -119,7 +120,7 @@ def _is_pasted_session(text: str, form: Form) -> bool:
 
 
 def shell_for(line: str) -> str:
-    """The shell that a line is for, by its name: cmd.exe, unless it has what only PowerShell knows."""
+    """Return "powershell" if the line uses PowerShell-only syntax, otherwise "cmd"."""
     line = line.lstrip()
     if _PRINTS.match(line) or _CARET_QUOTE.match(line):
         return "cmd"
@@ -127,12 +128,12 @@ def shell_for(line: str) -> str:
 
 
 def decides(text: str) -> bool:
-    """Whether a text has lines that matter to later ones."""
+    """Return whether the text has assignments or control flow."""
     return any(each.search(text) for each in _DECIDES.values())
 
 
 def shell_of(text: str, surroundings: Surroundings) -> str | None:
-    """The shell by its name; None: the text is nothing but commands, one below the other."""
+    """Return the name of the shell that the text needs, or None for a plain list of commands."""
     from failsim.shells.powershell.self_contained import knows
     from failsim.shells.ticket import prose
     from failsim.tickets.layout import RESTARTS
@@ -150,7 +151,7 @@ def shell_of(text: str, surroundings: Surroundings) -> str | None:
 
 
 def _is_told(text: str, surroundings: Surroundings) -> bool:
-    """Whether a text says on which nodes its commands are typed, or how the cluster was."""
+    """Return whether the text says which nodes run its commands, or states the cluster's condition."""
     from failsim.tickets.ambiguity import doubted
     from failsim.tickets.items import Instruction, Said
     from failsim.tickets.layout import page_of
@@ -162,7 +163,7 @@ def _is_told(text: str, surroundings: Surroundings) -> bool:
 
 
 def _is_typed(line: Typed) -> bool:
-    """Whether a line is a command, or what stands between commands."""
+    """Return whether a line is a command, shell logic, a comment or a label."""
     line = line.cut(1) if line.value.startswith("@") else line
     if re.match(r"\w+[,:]\s", line.value):
         return False  # `Timeout: 30 -> 60`

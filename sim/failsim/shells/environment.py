@@ -1,4 +1,4 @@
-"""What a script finds where it runs: the names of the cluster, its node, and the files beside it."""
+"""A script's environment: the cluster's names, its node, the known registry, and the files supplied with it."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from failsim.shells.windows_defaults import FOLDER, has_file
 from failsim.text import WESTERN
 
 CONFIRMS = re.compile(r"\b(?:y(?:es)?\s*(?:/|or|,)\s*n(?:o)?|continue|proceed|sure|press)\b", re.IGNORECASE)
-"""Questions that whoever runs a script answers with yes; what else it asks for, nobody knows here."""
+"""Prompts that the user is assumed to answer with yes. The answer to any other prompt is unknown."""
 
 
 OTHER_PROVIDER = re.compile(r"(?!filesystem::)(?:[\w.]+\\)?\w{2,}:", re.IGNORECASE)
@@ -30,13 +30,12 @@ OTHER_PROVIDER = re.compile(r"(?!filesystem::)(?:[\w.]+\\)?\w{2,}:", re.IGNORECA
 
 
 class Surroundings(Struct, frozen=True):
-    """`files`: the bytes of those beside the script that it names, by their names in small letters, without a path.
+    """The read-only context of a script.
 
-    They are on every node (assumed: whoever runs it there has them there). `registry`: the node's as a scenario lists
-    it; None: there is no more than a script finds.
-    `code_page`: that of files in ANSI. `several`: the text is one of several, of which others may leave files for it.
-    `knows_time`: the scenario states the time of day.
-    `inputs`: what the user supplies. `collected`: as `ClusterPlan.collected`.
+    `files`: the supplied files that it names, by lowercase base name. They are assumed to exist on every node.
+    `registry`: the node's registry as the scenario lists it; None: nothing exists beyond the simulated registry.
+    `code_page`: for ANSI files. `several`: the text is one of several, and the others may leave files for it.
+    `knows_time`: the scenario states the time of day. `collected`: as `ClusterPlan.collected`.
     """
 
     names: Names
@@ -50,9 +49,9 @@ class Surroundings(Struct, frozen=True):
     collected: dict[str, tuple[KeyPath, ...]] = {}
 
     def readers(self, disks: Disks, node: str) -> Files:
-        """How commands that run on this node read files: None is for one that the world has written, or nobody.
+        """Return the file readers for commands on this node.
 
-        They raise CommandError for one that is not what it should be.
+        They return None for a missing file or one that the simulator wrote, and raise CommandError for an invalid one.
         """
 
         def reg(name: str) -> RegFile | None:
@@ -75,7 +74,7 @@ class Surroundings(Struct, frozen=True):
         return Files(reg, tree)
 
     def held(self, path: str, disks: Disks, node: str) -> Content:
-        """What a file holds, by the name that it has on this node; None: it is not there, as far as anybody knows."""
+        """Return the content of a path on this node, or None if no such file is known."""
         data = self.data(path)
         place = disks.known(path, node, beside=data is not None)
         if place is not None:
@@ -88,7 +87,7 @@ class Surroundings(Struct, frozen=True):
         return Described(listed, tuple(self.names.services), self.collected.get(node or self.node))
 
     def has_key(self, key: KeyPath, node: str | None = None) -> bool | None:
-        """Whether a node has a key that is in no registry here; None: nobody knows."""
+        """Return whether the real node has a key that the simulated registry lacks; None if unknown."""
         return self.registry is not None and self.described(node).has_key(physical(key))
 
     def has_more(self, key: KeyPath, node: str | None = None) -> bool:
@@ -138,7 +137,7 @@ class Surroundings(Struct, frozen=True):
         )
 
     def has(self, path: str, disks: Disks, node: str) -> bool | None:
-        """Whether there is such a file or folder on this node; None: nobody knows here."""
+        """Return whether a file or folder exists on this node; None if unknown."""
         if OTHER_PROVIDER.match(path):
             return None
         if disks.known(path, node) is not None or self.data(path) is not None:
@@ -147,12 +146,12 @@ class Surroundings(Struct, frozen=True):
         found = has_file(folder)
         if found or (found is False and not self.several):
             return found
-        # One without a path would lie beside the script, where everything is known.
+        # A relative path is in the script's folder, whose contents are fully known.
         beside = not PureWindowsPath(path).anchor or folder.startswith(FOLDER.lower())
         return False if (beside and "*" not in path and "?" not in path) or disks.elsewhere(path, node) else None
 
     def missing(self, path: str, disks: Disks, node: str) -> str:
-        """Why a command finds no such file on this node; empty: it may be there."""
+        """Return why the file is not found on this node; empty if it may exist."""
         if self.held(path, disks, node) is not None:
             return ""
         other = disks.elsewhere(path, node)
@@ -165,19 +164,19 @@ class Surroundings(Struct, frozen=True):
         return Reason(f"file {show(PureWindowsPath(path).name)} not found", SUPPLY_FILE, FILE_NOT_FOUND)
 
     def astray(self, machine: str) -> str:
-        """Why a name leads to no node."""
+        """Return why a computer name does not resolve to a node."""
         if self.names.machine(machine) is None:
             return Reason(f"{show(machine)} is not a node or a network name of this cluster", CORRECT_NAME)
         why = f"{show(machine)} is unreachable because its Network Name resource is not online"
         return Reason(why, "use the name of a node, or bring that resource online first")
 
     def data(self, name: str) -> bytes | None:
-        """The bytes of a file that lies beside the script, by whatever path it is named."""
+        """Return the bytes of a supplied file, ignoring the folder in `name`."""
         return self.files.get(PureWindowsPath(name.strip('" ')).name.lower())
 
 
 def names_of(plan: ClusterPlan) -> Names:
-    """What a cluster has, for commands that name it."""
+    """Return the cluster's object names, for resolving names in commands."""
     services = {}
     for name in plan.resources:
         services[plan.service_name(name)] = name

@@ -15,7 +15,7 @@ _QUESTIONS = tuple(
 
 
 def next_look(answers: Sequence[Answer], nodes: Sequence[str]) -> Look | None:
-    """What to ask next: the resources and their checkpoints, on the first node that answers. None: that is all."""
+    """Return the next query for resources and checkpoints, trying nodes until one answers; None when done."""
     node, question = divmod(len(answers), len(_QUESTIONS))
     if node == len(nodes) or (node and not question and answers[-1].error is None):
         return None
@@ -49,7 +49,7 @@ def exposure(guess: Guess, answers: Sequence[Answer], ticket: str) -> str:
 
 
 def _names(resource: Thing, keys: Sequence[tuple[str, str]]) -> Iterator[str]:
-    """What a ticket that is about a resource may mention: its name, its role, or a checkpointed key."""
+    """Yield the ways a ticket may refer to a resource: its name, its role, or a checkpointed key."""
     yield resource.get("Name")
     yield resource.get("OwnerGroup").get("Name")
     yield from (key for name, key in keys if name == resource.get("Name"))

@@ -1,9 +1,7 @@
-r"""Files on their way: `copy`, `xcopy`, `robocopy`, `move`, `ren`, `del`, and what the cmdlets for items do to them.
+"""File commands: `copy`, `xcopy`, `robocopy`, `move`, `ren`, `del`, `net use`, and the item cmdlets' file operations.
 
-`net use Z: \\NODE2\c$` makes a drive of a share.
-
-Sources:  learn.microsoft.com windows-commands, the page of each; robocopy's exit status is 1 where it has copied.
-Assumed:  a name without an ending is a folder, where what goes there has one.
+Sources:  learn.microsoft.com windows-commands, the page of each; robocopy's exit code is 1 if it copied files.
+Assumed:  a target without an extension is a folder if the source has an extension.
 """
 
 from __future__ import annotations
@@ -20,7 +18,7 @@ TOOLS = ("copy", "move", "ren", "rename", "del", "erase", "xcopy", "robocopy")
 
 
 def carried(tool: str, words: Sequence[str], around: Surroundings, disks: Disks, node: str) -> tuple[Disks, int]:
-    """The files after such a command, which is typed on this node, and its exit status."""
+    """Run a file command on a node. Return the new file system and the exit code."""
     if tool == "net":
         drive, share = (*words[1:], "", "")[:2]
         connects = re.fullmatch(r"[A-Za-z]:", drive) is not None and words[0].lower() == "use"
@@ -50,7 +48,7 @@ def carried(tool: str, words: Sequence[str], around: Surroundings, disks: Disks,
 def copied(
     source: str, target: str, around: Surroundings, disks: Disks, node: str, there: str = "", *, folder: bool = False
 ) -> Disks | None:
-    """The files with a copy of one, or of several; None: it is not there. `there`: the node that names the target."""
+    """Copy one or more files; return None if the source is missing. `there`: the node that resolves `target`."""
     held = Written("") if source.lower() == "nul" else around.held(source, disks, node)
     name = ntpath.basename(source.rstrip("\\/"))
     files: dict[str, Content] = {name: held}
@@ -68,7 +66,7 @@ def copied(
 
 
 def removed(name: str, disks: Disks, node: str) -> Disks:
-    """The files without one, or without those that a path with wildcards stands for."""
+    """Delete a file, or all files that match a wildcard path."""
     folder = ntpath.dirname(name) if set("*?") & set(name) else name
     for inner in disks.below(name, node):
         disks = disks.having(ntpath.join(folder, inner), node, None)

@@ -1,14 +1,13 @@
-r"""The files that a run has written: each lies on the machine on which it was, until somebody copies it.
+r"""Virtual file system for the files that a run writes. Each file stays on its node until it is copied.
 
-`\\NODE1\c$\Temp` is `C:\Temp` of NODE1, from wherever it is named; what lies on a file server or below
-`C:\ClusterStorage` is the same for all. Files beside the procedure are none of these.
+`\\NODE1\c$\Temp` is `C:\Temp` on NODE1. Files on a file server or under `C:\ClusterStorage` are shared by all nodes.
+Files supplied with the procedure are not stored here.
 
-Sources:  Enter-PSSession, example 2 (what is redirected in a session is on that computer, and `dir` on this one does
-          not find it); `net use`; KB 314984 (`C$` is the root of C:, `ADMIN$` the folder of Windows); TechNet, Cluster
-          Shared Volumes Support for Hyper-V (`ClusterStorage` on every node's system drive); RegSaveKey (a key of a
-          remote computer is saved there).
-Assumed:  who names a file without its folder stands in the right one, and so does a share of whose folder nobody knows
-          here; a drive is not shared otherwise.
+Sources:  Enter-PSSession, example 2 (output redirected in a session stays on the remote computer); `net use`; KB 314984
+          (`C$` is the root of C:, `ADMIN$` the Windows folder); TechNet, Cluster Shared Volumes Support for Hyper-V
+          (`ClusterStorage` on every node's system drive); RegSaveKey (a remote key is saved on the remote computer).
+Assumed:  a relative path, or a path in a share whose folder is unknown, refers to the right folder; drives are not
+          otherwise shared.
 """
 
 from __future__ import annotations
@@ -41,9 +40,9 @@ class RunFile(Struct, frozen=True):
 
 
 class Written(Struct, frozen=True):
-    """What a script has written into a file. `unknown`: why something in it is not known; empty: all of it is.
+    """A file that a script wrote. `unknown`: why part of it is unknown; empty if it is fully known.
 
-    `objects`: those that `Import-Clixml` finds in it, as plain data.
+    `objects`: the objects that `Import-Clixml` reads from it, as plain data.
     """
 
     text: str
@@ -52,32 +51,32 @@ class Written(Struct, frozen=True):
 
 
 class Beside(Struct, frozen=True):
-    """A copy of a file that lies beside the procedure; `code_page`: that of one in ANSI."""
+    """A copy of a file supplied with the procedure. `code_page` applies if it is ANSI."""
 
     data: bytes
     code_page: int = WESTERN
 
 
 Content = RunFile | Written | Beside | None
-"""What a file holds; None: it was there, and is gone."""
+"""None marks a deleted file."""
 
 Place = tuple[str, str]
-"""The machine, empty for what all reach, and the path, in capital letters."""
+"""The node (empty for shared storage) and the uppercase path."""
 
 
 _FOLDER = re.compile(r"%(\w+)%|\$env:(\w+)", re.IGNORECASE)
 
 
 def _named(found: re.Match[str]) -> str:
-    """`%TEMP%` or `$env:TEMP`, as a shell would have put it in."""
+    """Expand `%TEMP%` or `$env:TEMP`."""
     return ENVIRONMENT.get((found[1] or found[2]).lower(), found[0])
 
 
 class Disks(Struct, frozen=True):
-    """All files of a run at one instant. `leads`: the nodes to which network names lead now, by those names.
+    """An immutable snapshot of all files in a run.
 
-    `clustered`: the nodes that have the clustered disks now, by the letters of these. `down`: the nodes that nobody
-    reaches now. `folder`: where somebody is who names a file without its folder; empty: nobody knows here.
+    `leads`: network name to its current node. `clustered`: clustered disk's drive letter to its current owner.
+    `down`: unreachable nodes. `folder`: the working directory; empty if unknown.
     """
 
     nodes: tuple[str, ...] = ()
@@ -88,7 +87,7 @@ class Disks(Struct, frozen=True):
     folder: str = ""
 
     def machine(self, name: str, node: str) -> str | None:
-        """The node that a name means which somebody uses on `node`; None: it is in no cluster of ours."""
+        """Resolve a computer name used on `node`; return None if it is outside the cluster."""
         plain = name.partition(".")[0]
         if name.lower() in HERE:
             return node
@@ -96,12 +95,12 @@ class Disks(Struct, frozen=True):
         return find(plain, self.nodes) or (None if lead is None else self.leads[lead])
 
     def whole(self, path: str) -> str:
-        """A path with its folder, where that is known, and what a typed line has for a folder of every server."""
+        """Expand standard environment variables in a path, and prepend the working directory if it is known."""
         text = _FOLDER.sub(_named, _PROVIDER.sub("", path.strip(' "'))).replace("/", "\\")
         return ntpath.join(self.folder, text) if self.folder and not ntpath.splitdrive(text)[0] else text
 
     def place(self, path: str, node: str) -> Place:
-        """Where a file is that somebody names on `node`."""
+        """Resolve a path used on `node`."""
         text = self.whole(path)
         drive, colon, rest = text.partition(":")
         mapped = self.files.get((node, f"{drive.upper()}:")) if colon else None
@@ -121,9 +120,9 @@ class Disks(Struct, frozen=True):
         return "" if shared and text[1:2] == ":" else node, text
 
     def known(self, path: str, node: str, *, beside: bool = False) -> Place | None:
-        """The place at which a file is known by a name; None: nobody has written one that it could be.
+        """Return the location of a written file that the path could refer to, or None.
 
-        `beside`: one of that name lies beside the procedure, and is meant rather than one in another folder.
+        `beside`: a supplied file has that name, and takes precedence over a match in another folder.
         """
         machine, text = wanted = self.place(path, node)
         if wanted in self.files or beside:
@@ -135,12 +134,12 @@ class Disks(Struct, frozen=True):
         return None
 
     def is_gone(self, path: str, node: str) -> bool:
-        """Whether it is known that there is no such file: it was deleted, or written on another node alone."""
+        """Return whether the file is known to be absent: deleted, or written only on another node."""
         place = self.known(path, node)
         return bool(self.elsewhere(path, node)) if place is None else self.files[place] is None
 
     def elsewhere(self, path: str, node: str) -> str:
-        """Another node that has a file by that name, which this one has not; empty: none."""
+        """Return another node that has the file if this one does not; otherwise empty."""
         machine, text = self.place(path, node)
         if not machine or self.known(path, node) is not None:
             return ""
@@ -148,23 +147,23 @@ class Disks(Struct, frozen=True):
         return next((other for other, place in others.items() if place and self.files[place] is not None), "")
 
     def content(self, path: str, node: str, other: str) -> Content:
-        """What the file holds on another node that has on this one this name."""
+        """Resolve the path on `node`, and return the content of that local path on `other`."""
         place = self.known(self.place(path, node)[1], other)
         return None if place is None else self.files[place]
 
     def connected(self, drive: str, share: str, node: str) -> Disks:
-        """The same where a drive, `Z:`, stands for a share from now on; without one it is itself."""
+        """Return a copy with a drive such as `Z:` mapped to a share. An empty share removes the mapping."""
         return replace(self, files={**self.files, (node, drive.upper()): Written(share) if share else None})
 
     def having(self, path: str, node: str, content: Content) -> Disks:
-        """The same with this file. Raises MemoryError where a run writes more than any procedure needs."""
+        """Return a copy that contains this file. Raises MemoryError above `MAX_WRITTEN_CHARS`."""
         files = {**self.files, self.place(path, node): content}
         if sum(len(each.text) for each in files.values() if isinstance(each, Written)) > MOST_TEXT:
             raise MemoryError
         return replace(self, files=files)
 
     def below(self, path: str, node: str) -> dict[str, Content]:
-        """The files in a folder, or those that a path with wildcards stands for, by their names from there."""
+        """Return the files in a folder, or those that match a wildcard path, by relative name."""
         machine, text = self.place(path, node)
         folder, _, last = text.rpartition("\\")
         if set("*?").isdisjoint(last):
@@ -176,7 +175,7 @@ class Disks(Struct, frozen=True):
 
 
 def text_of(content: Content) -> Written | None:
-    """The text of a file; None: it is none."""
+    """Return a file's text, or None if it is not a text file."""
     if isinstance(content, RunFile):
         return Written(write_reg(content.tree, content.key).decode("utf-16")) if content.text else None
     if isinstance(content, Beside):
@@ -193,7 +192,7 @@ def unreadable(error: TextError) -> Written:
 
 
 def registry_file(content: Content) -> RunFile | RegFile | None:
-    """What `reg` finds in a file; None: nothing that it reads."""
+    """Parse a file as `reg` would; return None if `reg` cannot read it."""
     try:
         match content:
             case Written(unknown=""):
@@ -208,14 +207,14 @@ def registry_file(content: Content) -> RunFile | RegFile | None:
 
 
 def bytes_of(content: Content) -> bytes | None:
-    """The bytes of a file as somebody has written it; None: a command of the run has, or nobody."""
+    """Return the bytes of a written or supplied file; None for a saved key or a missing file."""
     if isinstance(content, Written):
         return content.text.encode("utf-8", "surrogatepass")
     return content.data if isinstance(content, Beside) else None
 
 
 def decoded(data: bytes) -> str:
-    """The text of a file, in whichever Unicode it is."""
+    """Decode UTF-16 (with a byte order mark) or UTF-8."""
     return data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace")
 
 

@@ -1,4 +1,4 @@
-"""Which shell runs a text."""
+"""Shell lookup by name or file suffix."""
 
 from __future__ import annotations
 
@@ -12,16 +12,12 @@ SHELLS = {
     "cmd": "failsim.shells.batch.script",
     "prose": "failsim.shells.ticket",
 }
-"""The shells by the names that a scenario gives them, and where their `script` is: read only when a script is.
-
-`prose` is a text with commands for either, and words around them.
-"""
+"""Shell name to the lazily imported module that defines its `script`. `prose` is a ticket."""
 
 ENDINGS = {".ps1": "powershell", ".cmd": "cmd", ".bat": "cmd"}
-"""The shell of a file, by how its name ends."""
 
 
 def start(shell: str, text: str, surroundings: Surroundings) -> Machine:
-    """The script before its first command. Raises SyntaxProblem."""
+    """Return the script, ready to run its first command. Raises ParseError."""
     machine: Machine = import_module(SHELLS[shell]).script(text, surroundings)
     return machine

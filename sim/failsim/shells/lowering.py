@@ -1,8 +1,7 @@
-r"""A typed line, taken apart: the plain commands that it comes to, where each is typed, and how long it waits.
+r"""Lowering: reduce a command line to plain commands, each with its node, and waits.
 
-`Invoke-Command NODE2 { reg add ... }`, `psexec \\NODE2 reg add ...` and `cmd /c "reg add ... & reg add ..."` say plain
-commands in other words, and those are data, which a check explores cheaply. Where it depends on the cluster what a line
-does, a shell has to run it.
+`Invoke-Command NODE2 { reg add ... }`, `psexec \\NODE2 reg add ...` and `cmd /c "reg add ... & reg add ..."` only wrap
+plain commands, which are data and cheap to explore. A line whose effect depends on the cluster needs an interpreter.
 """
 
 from __future__ import annotations
@@ -33,7 +32,7 @@ from failsim.syntax.errors import SyntaxProblem
 
 
 class Piece(Struct, frozen=True):
-    """A command as it stands at `offset` of the line; `node` None: where the line is typed. `wait`: it only waits."""
+    """A command at `offset` in the line. `node` None: the local node. `wait`: it is only a delay."""
 
     text: str
     offset: int
@@ -42,47 +41,43 @@ class Piece(Struct, frozen=True):
 
 
 MOST = 100
-"""So much does a line ask for at most that is taken apart."""
+"""A line that makes more requests is not lowered."""
 
 _VARIABLE = re.compile(r"%(\w+)%")
 _SET = ("computername", "errorlevel", *variables.KNOWN, *variables.ASSUMED)
-"""What every machine has set."""
+"""Variables that are set on every server."""
 
 _IDLE = re.compile(rf"@?(?:(?:{'|'.join(map(re.escape, IDLE))})(?![\w-])|\$\w+Preference\s*=)", re.IGNORECASE)
 
 _KEEPS = re.compile(r">\s*(?!&|nul\b)[^\s>]", re.IGNORECASE)
-"""What a line prints goes into a file."""
+"""Output redirected to a file: `> out.txt`, but not `>nul` or `2>&1`."""
 
 
 def pieces(line: str, shell: str, names: Names, node: str) -> list[Piece] | None:
-    """What a line comes to that is typed on `node`; None: only a shell can tell.
-
-    Raises CommandError for a node that there is not.
-    """
+    """Lower a line run on `node`; return None if it needs an interpreter. Raises CommandError for an unknown node."""
     if ">" not in line and _request(line, names) is not None:
         return [Piece(line, 0)]
     if any(re.search(rf"(?<!\w){re.escape(name)}(?!\w)", line, re.IGNORECASE) for name in names.networks):
-        return None  # the cluster has to be asked where that leads
+        return None  # resolving a network name needs the running cluster
     if shell == "powershell":
         apart = _statements(line, names)
         if apart is not None:
             return _each(apart, names, node)
     asked = foreseen(shell, line, Surroundings(names, node))
-    # What comes to nothing without being idle sets something for later lines, or is about something of theirs.
+    # A line that makes no requests and is not a known no-op sets or uses state that other lines share.
     return None if asked is None or not (asked or _IDLE.match(line)) else _typed(line, asked, names, node)
 
 
 def foreseen(shell: str, text: str, around: Surroundings) -> tuple[Ask, ...] | None:
-    """What a text has typed, whatever comes of it; None: that depends on what it finds."""
+    """Return the requests that a text makes whether its commands succeed or fail; None if they depend on results."""
     well, badly = _ways(shell, text, around)
     return None if well != badly or any(isinstance(ask, Look | Note) for ask in well or ()) else well
 
 
 def follows(shell: str, text: str, around: Surroundings) -> bool:
-    """Whether a shell knows all that it comes to, whether its commands succeed or fail, and something comes of it.
+    """Return whether the text has an effect and is fully supported, whether its commands succeed or fail.
 
-    Whether a file is there that another line may have left is known when it runs. Raises CommandError for what it knows
-    and what is wrong.
+    Files that another line may create are checked at run time. Raises CommandError for a known but invalid command.
     """
     ways = _ways(shell, text, replace(around, several=True))
     told = [ask for way in ways for ask in way or () if not isinstance(ask, Note)]
@@ -105,7 +100,7 @@ def _program(line: str) -> str:
 
 
 def _ways(shell: str, text: str, around: Surroundings) -> list[tuple[Ask, ...] | None]:
-    """What a text has typed where its commands succeed, and where they fail; None: it needs what nobody knows here."""
+    """Return the requests made if all commands succeed, and if all fail. None: they depend on something unknown."""
     if shell == "cmd" and any(name[1].lower() not in _SET for name in _VARIABLE.finditer(text)):
         return [None, None]
     try:
@@ -133,7 +128,7 @@ def _asks(machine: Any, around: Surroundings, answer: Answer) -> tuple[Ask, ...]
 
 
 def _typed(line: str, asked: Sequence[Ask], names: Names, here: str) -> list[Piece] | None:
-    """The commands that a shell has typed for a line, as they stand in it; None: one is in no plain words."""
+    """Map a shell's requests back to commands in the line; return None if one is not a plain command."""
     found: list[Piece] = []
     for ask in asked:
         match ask:
@@ -149,19 +144,19 @@ def _typed(line: str, asked: Sequence[Ask], names: Names, here: str) -> list[Pie
 
 
 def _in_line(line: str, text: str, node: str | None = None) -> Piece:
-    """A command where it stands in the line, with the blanks that it has there."""
+    """Locate a command in the line, keeping the line's whitespace."""
     if text.split() == line.split():
         return Piece(line, 0, node)
     return Piece(text, max(0, line.find(text)), node)
 
 
-# --- PowerShell's own words for it ----------------------------------------------------------------------------
+# --- PowerShell statements and Invoke-Command ---
 
 
 def _statements(line: str, names: Names) -> list[Piece] | None:
-    """The statements of a line and of the blocks that it sends to other nodes; None: it is one, or more than commands.
+    """Split a line into statements, unwrapping Invoke-Command. Raises CommandError.
 
-    Raises CommandError.
+    Return None if it is a single statement or contains anything but commands.
     """
     from failsim.syntax.powershell.parser import read  # noqa: PLC0415 - only where a line is no plain command
 
@@ -194,7 +189,7 @@ def _sent(line: str, script: Any, names: Names) -> list[Piece] | None:
 
 
 def _there(arguments: Sequence[Any], names: Names) -> tuple[list[str | None], Any] | None:
-    """The nodes that Invoke-Command names, and the block that runs there; None: they have to be worked out."""
+    """Return Invoke-Command's target nodes and script block; None if they are not literals."""
     nodes: list[str | None] = []
     block: Any = None
     for kind, _, *what in arguments:
@@ -214,14 +209,14 @@ def _there(arguments: Sequence[Any], names: Names) -> tuple[list[str | None], An
 
 
 def _node(word: Word, names: Names) -> str | None:
-    """The node of that name, with or without its domain; None: the one where the line is typed."""
+    """Resolve a node name, with or without its domain; None means the local node."""
     if word.text.lower() in HERE:
         return None
     return named(Word(word.text.partition(".")[0], word.offset), names.nodes, "node")
 
 
 def _each(apart: Sequence[Piece], names: Names, node: str) -> list[Piece] | None:
-    """The pieces of each of these."""
+    """Lower each statement."""
     found: list[Piece] = []
     for part in apart:
         inner = pieces(part.text, shell_for(part.text), names, part.node or node)
@@ -232,12 +227,12 @@ def _each(apart: Sequence[Piece], names: Names, node: str) -> list[Piece] | None
 
 
 def _asks_somebody(text: str, names: Names) -> bool:
-    """Whether a command does something else where nobody answers its question, as on another node."""
+    """Return whether a command behaves differently when its prompt is not answered, as on a remote node."""
     return _request(text, names) != _request(text, names, answered=False)
 
 
 def _request(text: str, names: Names, *, answered: bool = True) -> Request | None:
-    """What a plain command asks for; None: it is none."""
+    """Parse a plain command; return None if the text is not one."""
     try:
         return parse_command(text, names, Files(lambda _: None, lambda _: None), answered=answered).request
     except CommandError:

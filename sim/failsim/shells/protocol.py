@@ -1,8 +1,8 @@
-"""What a shell asks of the world, and what it is told: the protocol of every script that runs on a cluster.
+"""The request/answer protocol between scripts and the simulator.
 
-A script in progress is data. The world resumes it with an answer and gets the next thing that it asks for, until it
-ends; in between it copies and compares it like the rest of a run. So no machine holds a generator, a thread or a file,
-does anything by itself, or knows a time that it did not ask for.
+A running script is a state machine made of plain data. The simulator resumes it with an answer and gets its next
+request, and copies and compares it in between. It must not hold a generator, thread or file, have side effects, or
+read the time except through a request.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from failsim.shells.filesystem import Disks
 
 
 class Thing(Struct, frozen=True):
-    """An object as a cmdlet hands it on; a property is a text, a number, a registry `Value`, or things again.
+    """An object that a cmdlet outputs. A property is a string, a number, a registry `Value`, or more objects.
 
     `kind`: `ClusterResource`, `ClusterGroup`, `ClusterNode`, `RegistryKey`, ...
     """
@@ -27,19 +27,19 @@ class Thing(Struct, frozen=True):
     properties: dict[str, Any]
 
     def get(self, name: str) -> Any:
-        """The property of that name, whatever its case; None: it has none."""
+        """Return a property, ignoring case; None if it is missing."""
         return next((value for known, value in self.properties.items() if known.lower() == name.lower()), None)
 
 
-# --- what a script asks for ---------------------------------------------------------------------------------
+# --- requests ---
 
 
 class Enter(Struct, frozen=True):
-    """Run this command, as if it were typed; answered when it has returned.
+    """A request to run a command, answered when the command returns.
 
-    `label`: the name of its writes: `line 7`, `line 7 on NODE2`. `node` None: where the script runs.
-    `job`: the number of what types it beside the script, or 0; `awaited`: the jobs that are known to have ended.
-    `location`: where the command is written; None: on the line that the machine has reached.
+    `label`: the name of its writes: `line 7`, `line 7 on NODE2`. `node` None: the script's node.
+    `job`: the background job that runs it, or 0. `awaited`: the jobs known to have ended.
+    `location`: its source location; None: the current line.
     """
 
     command: Command
@@ -51,7 +51,7 @@ class Enter(Struct, frozen=True):
 
 
 class Look(Struct, frozen=True):
-    """Run a command that only reads; its answer has `things` as well, and no event tells of it.
+    """A request to run a read-only command. It logs no event, and its answer includes `things`.
 
     `instant`: it takes no simulated time, so the history is the same as without it.
     """
@@ -62,17 +62,17 @@ class Look(Struct, frozen=True):
 
 
 class Pause(Struct, frozen=True):
-    """Let so many microseconds pass."""
+    """A request to sleep for `length` microseconds."""
 
     length: int
 
 
 class Clock(Struct, frozen=True):
-    """What time is it? Answered with `now`."""
+    """A request for the current time, answered in `now`."""
 
 
 class Say(Struct, frozen=True):
-    """Print this; `text` is the command that does, `output` what it prints."""
+    """A request to print `output`. `text` is the command that prints it."""
 
     text: str
     output: str
@@ -81,10 +81,10 @@ class Say(Struct, frozen=True):
 
 
 class PassOver(Struct, frozen=True):
-    """Say that what stands on this line is not run, though it could change a registry, a service or the cluster.
+    """A report that a line was skipped although it could change a registry, a service or the cluster.
 
-    It becomes an event and an unresolved entry of the account. `location` None: that line of the procedure itself.
-    `remedy`: the option that would settle it; empty: the general advice. `code`: as in `Entry`.
+    It becomes an event and an unresolved account entry. `location` None: `line` of the procedure itself.
+    `remedy`: the option that would resolve it; empty: the default advice. `code`: as in `Entry`.
     """
 
     line: int
@@ -102,9 +102,9 @@ class Note(Struct, frozen=True):
 
 
 class End(Struct, frozen=True):
-    """The script is over, with this exit status. `why`: what ended it before its end, for people.
+    """The end of the script, with its exit code. `why`: the message for an early end.
 
-    `accounted`: the shell has noted every command that could change something and was not executed.
+    `accounted`: the shell has reported every command that could change something and was not executed.
     """
 
     status: int = 0
@@ -125,14 +125,14 @@ def nested(asked: Ask, caller: Location) -> Ask:
 
 
 NOT_THERE = "ERROR_FILE_NOT_FOUND"
-"""The error of who looks for a key or a value that is not there."""
+"""The error for a missing registry key or value."""
 
 
 class Answer(Struct, frozen=True):
-    """What came of it. `status`: the exit status; `error`: the name of the Win32 error, and its text in `output`.
+    """The result of a request. `status`: the exit code. `error`: the Win32 error name, with its message in `output`.
 
-    `things`: the objects that a cmdlet hands on. `now`: microseconds since the midnight before the run
-    began, for `Clock` alone: in a check that is no number, but can be added to, and compared with another.
+    `things`: a cmdlet's output objects. `now` (`Clock` only): microseconds since the midnight before the run. In a
+    check it is a symbolic time, which supports addition and comparison.
     """
 
     status: int = 0
@@ -143,26 +143,26 @@ class Answer(Struct, frozen=True):
 
 
 class Machine(Protocol):
-    """A script in progress. It can be pickled.
+    """A running script. It can be pickled.
 
-    `disks`: the files of all machines. They are lent to it before it is resumed, with what it has changed when it asks,
-    and no part of its state: other steps of a run write files as well.
+    `disks`: the file system, set before each `resume` and read back after it. It is not part of the script's state,
+    because other steps also write files.
     """
 
     disks: Disks
 
     @property
     def reached(self) -> int:
-        """The line that runs now."""
+        """The current line number."""
 
     def resume(self, answer: Answer | None) -> Ask:
-        """Go on with the answer to the last ask (None: begin) until it asks again. After `End` it is not resumed."""
+        """Run until the next request. `answer` is None on the first call. Not called again after `End`."""
 
     def follow(self, before: Machine) -> None:
-        """Begin where another script of the same shell has ended, in the window that still stands open."""
+        """Inherit the session state of a finished script of the same shell, as in one console window."""
 
     def copy(self) -> Machine:
-        """The same script at the same point, independent from here on; cheap, since worlds are copied all the time."""
+        """Return an independent copy. This must be cheap, because the checker copies constantly."""
 
     def key(self) -> object:
-        """All that its future depends on: equal where two go on alike. Tuples of what can be compared."""
+        """Return a state key of comparable tuples. Scripts with equal keys behave the same from here on."""

@@ -1,4 +1,4 @@
-"""Reasons for an unresolved command, with the option that would settle it."""
+"""Reasons why a command is unresolved, each with a remedy."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from failsim.commands.arguments import Code, CommandError
 from failsim.history.account import STOPPED
 
 MISSING_FILE = "missing-file"
-"""The code of a reason: nobody knows whether a file exists."""
+"""Reason code: it is unknown whether a file exists."""
 
 MARK_HARMLESS = (
     "if it does not change the registry, a service or the cluster, add a 'failsim: harmless' comment above it"

@@ -42,7 +42,7 @@ class Restarts(Struct, frozen=True):
     due: tuple[_Due, ...] = ()
 
     def rewrite(self, asked: Ask, line: int) -> tuple[Restarts, tuple[Ask | Answer, ...]]:
-        """The next state, and what takes the place of an ask (see `failsim.shells.rewriting`)."""
+        """Return the next state and the replacement for a request (see `failsim.shells.rewriting`)."""
         if isinstance(asked, Enter) and asked.command.shutdown is not None:
             return self._begin(replace(asked, location=asked.location or Location(line)))
         if not self.due:
@@ -87,7 +87,7 @@ class Restarts(Struct, frozen=True):
         return replace(self, due=later), (*asks, Pause(length - slept) if length > slept else Answer())
 
     def _finish(self) -> list[Ask]:
-        """All that is still to come. Nothing else happens before the first node leaves, so that delay is skipped."""
+        """Return all remaining requests. The delay before the first node leaves is idle, so it is skipped."""
         return _entered(list(self.due), self.due[0].after if self.due[0].leaves else 0)[0]
 
 

@@ -1,6 +1,6 @@
-"""Rules that apply to the commands of every shell: restarts that do not wait, and commands to another cluster.
+"""Request rewriting for all shells: restarts that do not wait, and commands to another cluster.
 
-A rule replaces one ask by a sequence. The script gets the answer to the last ask of it, or the `Answer` that ends it.
+A rule replaces one request with a sequence. The script gets the answer to its last request, or its final `Answer`.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from failsim.shells.restarts import Restarts
 
 
 class Rewritten:
-    """A script whose asks pass through the rules. `pending`: the rest of the current sequence."""
+    """A wrapper that applies the rules to a script's requests. `pending`: the rest of the current sequence."""
 
     __slots__ = ("addressing", "disks", "machine", "names", "pending", "restarts")
 
@@ -27,7 +27,6 @@ class Rewritten:
 
     @property
     def reached(self) -> int:
-        """The line that runs now."""
         return self.machine.reached
 
     def resume(self, answer: Answer | None) -> Ask:
@@ -52,16 +51,13 @@ class Rewritten:
         return (*before, *after)
 
     def follow(self, before: Machine) -> None:
-        """Begin where another script has ended."""
         self.machine.follow(before.machine if isinstance(before, Rewritten) else before)
 
     def copy(self) -> Rewritten:
-        """The same script at the same point."""
         other = Rewritten(self.machine.copy(), self.names)
         other.disks, other.pending = self.disks, self.pending
         other.addressing, other.restarts = self.addressing, self.restarts
         return other
 
     def key(self) -> object:
-        """All that its future depends on."""
         return self.addressing, self.restarts, self.pending, self.machine.key()

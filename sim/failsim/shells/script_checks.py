@@ -1,8 +1,7 @@
-"""What only a whole script shows: that it changes nothing though it has what would, and that it races with its jobs.
+"""Whole-script checks: a script that skips all its changes, and races with background jobs.
 
-Whoever tries out a change wants to see it happen. Where what the script asks before leads past it, all is well with
-what did not happen, and that would read as if the change were safe. And a job runs here before the script goes on,
-which is only one of the orders that there are until the script has waited for it.
+If a script's conditions bypass its change, nothing is lost, which would wrongly suggest that the change is safe.
+Jobs are simulated before the script continues, which is only one possible order until the script waits for them.
 """
 
 from __future__ import annotations
@@ -26,19 +25,19 @@ from failsim.shells.rewriting import Rewritten
 _OF_STATES = re.compile(
     r"(?:\w+-(?:Cluster\w*|Service|Computer)|function|filter|net1?|sc|cluster|shutdown)\b", re.IGNORECASE
 )
-"""What brings something into the state in which it may be already."""
+"""Commands that set a state which may already hold, such as `Start-Service`, so skipping them is normal."""
 
 
 class Watched:
-    """A script with what is said of it at its end. `idle`: it has changed nothing, and nothing was passed over.
+    """A wrapper that runs the checks on a script. `idle`: nothing has been changed or skipped yet.
 
-    `beside`: the changes of jobs that nobody has waited for; `held`: what is asked once a race has been told.
+    `beside`: changes made by jobs that were not awaited. `held`: the request to send after reporting a race.
     """
 
     __slots__ = ("beside", "disks", "held", "idle", "left", "machine", "surroundings", "text")
 
     def __init__(self, machine: Machine, left: tuple[int, str] | None, text: str, surroundings: Surroundings) -> None:
-        """`left`: the first line that would change a registry, and what stands there. `text`: the script."""
+        """`left`: the number and text of the first line that would change a registry. `text`: the script."""
         self.text = text
         self.surroundings = surroundings
         self.machine = machine
@@ -50,11 +49,9 @@ class Watched:
 
     @property
     def reached(self) -> int:
-        """The line that runs now."""
         return self.machine.reached
 
     def resume(self, answer: Answer | None) -> Ask:
-        """Go on until it asks for something."""
         return settled(self._next(answer), self.text, self.surroundings)
 
     def _next(self, answer: Answer | None) -> Ask:
@@ -84,7 +81,7 @@ class Watched:
         return self._raced(asked) if isinstance(asked, Enter) and not only_reads(asked.command) else asked
 
     def _raced(self, asked: Enter) -> Ask:
-        """A change, or before it that a job may not have made its own by then."""
+        """Return the request, or first a report that it races with a background job."""
         beside = tuple(each for each in self.beside if each.job not in asked.awaited)
         other = next((each for each in beside if each.job != asked.job and _order_matters(each, asked)), None)
         if other is None:
@@ -99,22 +96,19 @@ class Watched:
         )
 
     def follow(self, before: Machine) -> None:
-        """Begin where another one has ended."""
         self.machine.follow(before.machine if isinstance(before, Watched) else before)
 
     def copy(self) -> Watched:
-        """The same at the same point."""
         other = Watched(self.machine.copy(), self.left, self.text, self.surroundings)
         other.disks, other.idle, other.beside, other.held = self.disks, self.idle, self.beside, self.held
         return other
 
     def key(self) -> object:
-        """All that its future depends on."""
         return self.idle, self.beside, self.held, self.machine.key()
 
 
 def _order_matters(one: Enter, other: Enter) -> bool:
-    """It does, unless they edit different registries or set different values."""
+    """Return True unless the commands edit different registries or set non-conflicting values."""
     first, second = one.command.request, other.command.request
     if isinstance(first, SetValue) and isinstance(second, SetValue):
         return first.name.lower() == second.name.lower() and first.value != second.value
@@ -123,7 +117,7 @@ def _order_matters(one: Enter, other: Enter) -> bool:
 
 
 def watched(shell: str, text: str, surroundings: Surroundings) -> Machine:
-    """A script before its first command, with what it may be led past. Raises SyntaxProblem."""
+    """Start a script with request rewriting and the whole-script checks. Raises ParseError."""
     machine = Rewritten(start(shell, text, surroundings), surroundings.names, by_hand=shell == "prose")
     changes = getattr(import_module(SHELLS[shell]), "changes", None)
     if changes is None:

@@ -1,4 +1,4 @@
-"""Texts that are typed one after the other, each into its shell on its node: what a ticket or a wiki page comes to."""
+"""Ticket runner: executes the instructions of a ticket or wiki page in order, each in its shell and on its node."""
 
 from __future__ import annotations
 
@@ -48,9 +48,9 @@ from failsim.tickets.terminal_output import session
 
 
 class Part(Struct, frozen=True):
-    """A text for one shell; other lines than its own are empty. `node` None: where everything is typed.
+    """Consecutive commands for one shell; all other lines of `text` are blank. `node` None: the default node.
 
-    `suffix`: what the names of its writes end in. `guesses`: the ignored sentences between its commands, each with the
+    `suffix`: appended to its write labels. `guesses`: the ignored sentences between its commands, each with the
     lines of the commands before and after it.
     """
 
@@ -68,7 +68,7 @@ class Part(Struct, frozen=True):
 
 
 class Given(Struct, frozen=True):
-    """Only if this is so, the next `pieces` are typed."""
+    """A condition: the next `pieces` items run only if `claim` is true."""
 
     claim: Claim
     pieces: int
@@ -101,11 +101,11 @@ WAITS, AT_MOST = 10_000_000, 60
 
 
 class Sequence:
-    """Types one part after the other. `group`: the role that OWNER hosts; `looked`: how often, for a claim.
+    """A running ticket. `group`: the role that OWNER refers to. `looked`: the polls so far for a precondition.
 
-    `ended`: the shells that stand open, by their nodes and what they are: the next part is typed there.
-    `queue`: what is asked before anything else; `answers`: what the cluster has said for the guesses in it.
-    `last`: the line of the running part's last command. `understood`: see `_settles`.
+    `ended`: open shell sessions by (node, is PowerShell), which later segments reuse.
+    `queue`: requests to send first. `answers`: query results for the guesses in the queue.
+    `last`: the line of the current segment's last command. `understood`: see `_settles`.
     """
 
     __slots__ = (
@@ -136,7 +136,7 @@ class Sequence:
 
     @property
     def reached(self) -> int:
-        """The line that is typed now, or that counts on a state."""
+        """The line of the current command or precondition."""
         if self.inner is not None:
             return self.inner.reached
         later = (part for part in self.parts[self.at :] or self.parts[::-1] if not isinstance(part, Guess | Note))
@@ -144,7 +144,6 @@ class Sequence:
         return part.line if isinstance(part, PassOver | Claim) else 1
 
     def copy(self) -> Sequence:
-        """The same at the same point."""
         other = Sequence(self.parts, self.surroundings, self.group, self.ticket)
         other.at, other.asked, other.looked = self.at, self.asked, self.looked
         other.node, other.status, other.disks, other.ended = self.node, self.status, self.disks, self.ended
@@ -154,11 +153,11 @@ class Sequence:
         return other
 
     def follow(self, before: Machine) -> None:
-        """Begin where another text has ended: its windows stand open."""
+        """Inherit the open shell sessions of a finished ticket."""
         self.ended = before.ended if isinstance(before, Sequence) else {}
 
     def key(self) -> object:
-        """All that its future depends on. `queue` and `answers` are empty whenever simulated time passes."""
+        """Return the state key. `queue` and `answers` are empty whenever simulated time passes."""
         return (
             self.at,
             self.asked,
@@ -173,7 +172,6 @@ class Sequence:
         )
 
     def resume(self, answer: Answer | None) -> Ask:
-        """Go on until one of the shells asks for something."""
         while True:
             if not self.queue:
                 self.queue, self.answers, answer = self._next(answer), (), None
@@ -184,7 +182,7 @@ class Sequence:
                 return ask
 
     def _dequeued(self, answer: Answer | None) -> Ask | None:
-        """The next ask of the queue. For a guess: a look at the cluster, then a note, or None if it may be ignored."""
+        """Return the next queued request. A guess queries the cluster, then gives a note, or None if harmless."""
         head = self.queue[0]
         if not isinstance(head, Guess):
             self.queue = self.queue[1:]
@@ -200,14 +198,14 @@ class Sequence:
         return _unresolved(head.line, head.text, f"{_UNSURE} because {why}", SETTLE_SENTENCE) if why else None
 
     def _settles(self, ask: Ask) -> bool:
-        """Whether an ask shows that the ticket's change was found, or already makes the result inconclusive."""
+        """Return whether a request shows that the change was found, or makes the result inconclusive."""
         if isinstance(ask, Enter):
             edits = isinstance(ask.command.request, _EDITS)
             return not only_reads(ask.command) and (edits or not self.ticket.guessed)
         return isinstance(ask, PassOver) or (isinstance(ask, Note) and ask.entry.status is not Status.ASSUMED)
 
     def _next(self, answer: Answer | None) -> tuple[Guess | Ask, ...]:
-        """The next asks, and the guesses that are due before them."""
+        """Return the next requests, after the guesses that are due."""
         while self.at < len(self.parts):
             part = self.parts[self.at]
             if isinstance(part, PassOver | Note | Guess):
@@ -233,7 +231,7 @@ class Sequence:
         return (End(self.status, accounted=self.accounted),)
 
     def _typed(self, part: Part, answer: Answer | None) -> tuple[Guess | Ask, ...]:
-        """What the shell of a part asks for next, after the guesses that are due."""
+        """Return the next request of a segment's shell, after the guesses that are due."""
         if self.inner is None:
             node = self._place(part, answer)
             hosted = self._hosted(part)
@@ -260,14 +258,14 @@ class Sequence:
         return (*part.due(last, None), *([Say("", ask.why, "")] if ask.why else []))
 
     def _around(self, node: str) -> Surroundings:
-        """What a part finds. `--call` runs once, after the last part for PowerShell."""
+        """Return a segment's environment. `--call` runs once, after the last PowerShell segment."""
         inputs = self.surroundings.inputs
         if inputs.call and any(isinstance(each, Part) and each.powershell for each in self.parts[self.at + 1 :]):
             inputs = replace(inputs, call="")
         return replace(self.surroundings, node=node, several=True, inputs=inputs)
 
     def _held(self, claim: Claim, answer: Answer | None) -> Ask | None:
-        """Look whether it is so, and again for a while; None: it is."""
+        """Poll a precondition (every 10 s, for up to 10 minutes). Return None once it is true."""
         self.asked = not self.asked
         if self.asked:
             return Look(_status(claim.thing))
@@ -281,7 +279,7 @@ class Sequence:
         )
 
     def _place(self, part: Part, answer: Answer | None) -> str | None:
-        """The node of a part; None: the cluster has to be asked who hosts the role."""
+        """Return a segment's node, or None if the role's owner must be queried first."""
         names = self.surroundings.names
         if part.node in names.nodes:
             return part.node
@@ -298,7 +296,7 @@ class Sequence:
         return others[(int(number[1]) - 1 if number else 0) % len(others)]
 
     def _hosted(self, part: Part) -> Thing | None:
-        """The role or resource by which the node of a part is named; None: it is not."""
+        """Return the role or resource whose ownership determines the segment's node, if any."""
         found = re.match(r"<(?:owner|other[ \d]*)>(?: of (.+))?", part.node or "")
         if found is None or (not found[1] and self.group is None):
             return None
@@ -306,7 +304,7 @@ class Sequence:
         return Thing("Group" if name in self.surroundings.names.groups else "Resource", name)
 
     def _named(self, ask: Any, part: Part) -> Ask:
-        """What a shell asks for, on its node and under the name of its line."""
+        """Add the segment's node and label suffix to a request."""
         if isinstance(ask, Enter):
             return replace(ask, label=f"{ask.label}{part.suffix}", node=ask.node or self.node)
         if isinstance(ask, Look):
@@ -329,7 +327,7 @@ def _not_reached(skipped: Iterable[Piece], instead: str) -> Iterator[Note]:
 
 
 def _instead(claim: Claim, answer: Answer | None) -> str:
-    """How it is instead of what a text says; empty: it is so."""
+    """Describe how the actual state differs from the claim; empty if it matches."""
     thing = answer.things[0] if answer is not None and answer.things else None
     return (
         "the cluster has no object with that name"
@@ -354,7 +352,7 @@ def _owner(answer: Answer | None) -> str | None:
 
 
 def started(part: Part, surroundings: Surroundings) -> Machine:
-    """The shell of a part, before its first command. Raises SyntaxProblem."""
+    """Start the shell for a segment. Raises ParseError."""
     return (
         start("powershell", part.text, surroundings)
         if part.powershell
@@ -363,12 +361,12 @@ def started(part: Part, surroundings: Surroundings) -> Machine:
 
 
 def script(text: str, surroundings: Surroundings) -> Sequence:
-    """A text with prose before its first command. Raises SyntaxProblem."""
+    """Return a ticket, ready to run its first command. Raises ParseError."""
     return prose(text, surroundings) or Sequence((), surroundings, None)
 
 
 def prose(text: str, surroundings: Surroundings) -> Sequence | None:
-    """What a text with prose has typed; None: it has no prose. Raises SyntaxProblem."""
+    """Parse a ticket; return None if the text has no prose. Raises ParseError."""
     whole = text
     text, files, lines = attached(whole)
     surroundings = replace(surroundings, files={**surroundings.files, **files})
@@ -393,17 +391,17 @@ def prose(text: str, surroundings: Surroundings) -> Sequence | None:
 
 
 def _role(text: str, names: Names) -> str | None:
-    """The group that a text is about: the first that it names, or else the first there is."""
+    """Return the first group that the text names, or else the cluster's first group."""
     named = [(text.lower().find(name.lower()), name) for name in names.groups if name.lower() in text.lower()]
     return min(named)[1] if named else next(iter(names.groups), None)
 
 
 _LEFT = re.compile(r"^[\s>*|`\d.)-]*(?:exit|Exit-PSSession)[\s|`.]*$", re.IGNORECASE | re.MULTILINE)
-"""A line that leaves a session, whatever stands around it."""
+"""A line that leaves a session, with any list or quote markup: `3. exit`."""
 
 
 def _in_sessions(found: Iterable[Step], text: str, names: Names) -> Iterator[Step]:
-    """The instructions; between `Enter-PSSession NODE2` and `exit` they are typed there, unless they say where."""
+    """Assign NODE2 to the instructions between `Enter-PSSession NODE2` and `exit` that name no node."""
     exits = [text.count("\n", 0, left.end()) + 1 for left in _LEFT.finditer(text)]
     there: tuple[str, ...] = ()
     until, outside = 0, there
@@ -426,11 +424,11 @@ def _in_sessions(found: Iterable[Step], text: str, names: Names) -> Iterator[Ste
 
 
 _GOES_ON = (" `", "^", "|", "{", "(", ",")
-"""How a line ends that the next one belongs to."""
+"""Line endings that continue a statement on the next line."""
 
 
 def _parts(steps: Iterable[Step]) -> Iterator[Piece]:
-    """The instructions that go into one shell together: on the same node, one line below the other."""
+    """Group consecutive instructions for the same shell and node into segments."""
     found: list[Instruction | Left] = []
     guesses: dict[int, list[Guess]] = {}  # by the place of the step that follows them
     for step in steps:
@@ -440,13 +438,13 @@ def _parts(steps: Iterable[Step]) -> Iterator[Piece]:
             found.append(step)
     typed = [each for each in found if isinstance(each, Instruction)]
     variables = any(re.search(r"\$\w+\s*=", each.text) for each in typed)
-    numbers = {}  # a step that is typed again begins anew
+    numbers = {}  # a repeated step starts a new segment
     round_, last = 0, 0
     for place, each in enumerate(found):
         round_ += each.line < last
         last = each.line
         numbers[place] = round_
-        round_ += RESTARTS.match(each.text) is not None  # whoever has a machine restarted goes on afterwards
+        round_ += RESTARTS.match(each.text) is not None  # the operator waits for a restart to finish
 
     shells: list[bool] = []
     for place, each in enumerate(found):

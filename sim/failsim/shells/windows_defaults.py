@@ -1,10 +1,10 @@
-r"""What every Windows server has, whatever a scenario lists: keys, files and folders, and what a process finds set.
+"""Registry keys, files and environment variables that every Windows server has, whatever a scenario lists.
 
-A scenario lists the keys of the services that it is about. What is in a key where many programs have theirs, and in
-those of Windows itself, is another matter: there may be more than it lists.
+A scenario lists the keys of its own services. Shared parent keys and Windows' own keys may contain more than it lists.
 
-Sources:  learn.microsoft.com windows-commands (what `System32` has), Registry Hives, Recognized Environment Variables.
-Assumed:  Windows lies on C:, and an administrator of a 64-bit server runs the script.
+Sources:  learn.microsoft.com windows-commands (contents of `System32`), Registry Hives, Recognized Environment
+          Variables.
+Assumed:  Windows is installed on C:, and an administrator of a 64-bit server runs the script.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ _OF_WINDOWS = re.compile(
 
 
 def has_key(key: KeyPath, listed: KeyTree, services: Iterable[str]) -> bool | None:
-    """Whether a server has a key that is not among those which are `listed`; None: nobody knows here."""
+    """Return whether a real server has a key that is not in `listed`; None if unknown."""
     names = key.folded
     if _OF_MANY.fullmatch("\\".join(names)):
         return True
@@ -74,7 +74,7 @@ _OF_USERS = re.compile(
 
 
 def has_users_key(path: str) -> bool | None:
-    """Whether a server has a key that is not below HKEY_LOCAL_MACHINE; None: nobody knows here."""
+    """Return whether a real server has a key outside HKEY_LOCAL_MACHINE; None if unknown."""
     return _OF_USERS.fullmatch(path.rstrip("\\")) is not None or None
 
 
@@ -85,7 +85,7 @@ BITS_32 = needs_edit(
 
 
 def not_listed(key: KeyPath, name: str = "") -> str:
-    """What depends on a key, or on a value in it, ends in this."""
+    """Return the reason for a command that depends on an unlisted key or value."""
     return (
         f"depends on {f'the value {name} in ' if name else ''}{as_typed(key)}, which is not listed in the cluster file"
     )
@@ -94,10 +94,10 @@ def not_listed(key: KeyPath, name: str = "") -> str:
 # --- files --------------------------------------------------------------------------------------------------
 
 FOLDER = "C:\\Change"
-"""Where a script lies, as `$PSScriptRoot` and `%~dp0` have it (assumed)."""
+"""The assumed value of `$PSScriptRoot` and `%~dp0`."""
 TEMP = "C:\\Users\\Administrator\\AppData\\Local\\Temp"
 TEMP_FILE = f"{TEMP}\\tmp1.tmp"
-"""What `GetTempFileName` makes."""
+"""The result of `GetTempFileName`."""
 
 _FOLDERS = frozenset(
     [
@@ -132,10 +132,10 @@ _FILES = frozenset(
 
 
 def has_file(path: str) -> bool | None:
-    """Whether a server has this file or folder by itself; None: nobody knows here. `path`: in small letters."""
+    """Return whether every server has this file or folder; None if unknown. `path` is lowercase."""
     if path in _FOLDERS or path in _FILES:
         return True
-    # What somebody leaves there for later is there when a script has made it.
+    # A temporary file exists only if the script created it.
     return False if path.startswith((f"{TEMP.lower()}\\", "c:\\windows\\temp\\")) else None
 
 
@@ -144,7 +144,7 @@ def is_program(name: str) -> bool:
     return name.lower().removesuffix(".exe") in _PROGRAMS
 
 
-# --- what a process finds set -------------------------------------------------------------------------------
+# --- environment variables ---
 
 ENVIRONMENT = {
     "allusersprofile": "C:\\ProgramData",
@@ -167,10 +167,10 @@ ENVIRONMENT = {
     "userprofile": "C:\\Users\\Administrator",
     "windir": "C:\\Windows",
 }
-"""The variables that are the same on every server, in small letters."""
+"""Variables with the same value on every server, by lowercase name."""
 
 UNSET = frozenset(["processor_architew6432", "clientname"])
-"""Those that only a 32-bit process has, or one that runs somewhere else."""
+"""Variables that only a 32-bit process or a remote session has."""
 
 OTHERWISE = {
     "appdata": "C:\\Users\\Administrator\\AppData\\Roaming",
@@ -185,9 +185,9 @@ OTHERWISE = {
     "userdomain": "CONTOSO",
     "username": "Administrator",
 }
-"""Those that every server has, with something else in them: what serves as a name here says nothing."""
+"""Variables whose values differ between servers. The values here are only stand-ins."""
 
 
 def otherwise(name: str) -> str:
-    """What depends on one of those, ends in this."""
+    """Return the reason for a command that depends on a server-specific variable."""
     return f"depends on the value of %{name.upper()}% on the server, which is unknown"

@@ -1,1 +1,1 @@
-"""Batch files and what is typed at cmd.exe: read by its phases, one command after the other."""
+"""The cmd.exe interpreter, for batch files and interactive commands."""

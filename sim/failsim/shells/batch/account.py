@@ -1,7 +1,7 @@
-"""The interpreter's evidence of what became of each command in the inventory, and the account that results from it.
+"""Command accounting for batch files: records the outcome of each command site ("point").
 
-A command is executed, skipped for a known reason, or missed. One without evidence is unresolved, so whatever the
-interpreter drops makes the result inconclusive. A statement needs new evidence each time that it is read.
+A command is executed, skipped for a known reason, or missed. One without evidence is unresolved, so anything the
+interpreter drops makes the result inconclusive. A statement needs new evidence each time it is read.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ Reasons = tuple[tuple[int, str, int], ...]
 
 
 class Source(Struct, frozen=True):
-    """A text that cmd.exe runs. `file`: empty for the procedure itself. `line`: all of it stands on that line."""
+    """A text that cmd.exe runs. `file`: empty for the procedure itself. `line`: the line it is embedded in."""
 
     lines: tuple[str, ...]
     file: str = ""
@@ -44,11 +44,11 @@ class Source(Struct, frozen=True):
 
 
 class Evidence(Struct, frozen=True):
-    """The evidence for the points of one source; every field but `called_at` holds sets of points.
+    """The evidence for one source. Every field but `called_at` holds sets of points.
 
-    `ahead`: changes that were neither read nor jumped over. `pending`: read, and still without evidence.
-    `reported`: on a line that a `PassOver` has named. `called_at`: the procedure's line that led here last.
-    `doubted`: changes that a guess has led past; they are unresolved unless they run at another time.
+    `ahead`: changes neither read nor jumped over. `pending`: read, and still without evidence.
+    `reported`: on a line that a `Skipped` has named. `called_at`: the procedure's line that last called it.
+    `doubted`: changes bypassed because of an assumption; unresolved unless they run at another time.
     """
 
     ahead: int
@@ -78,7 +78,7 @@ class Account:
         return Account(dict(self._evidence))
 
     def key(self) -> object:
-        """What the verdict depends on. Whether a point was executed or skipped decides only about warnings."""
+        """Return the state key. Executed versus skipped affects only warnings, so it is left out."""
         debts = (
             (source.file, source.line or 0, found.ahead, found.pending, found.unresolved, found.reported)
             for source, found in self._evidence.items()
@@ -155,7 +155,7 @@ class Account:
             self._evidence[source] = replace(found, pending=found.pending & ~points, missed=missed)
 
     def jump(self, source: Source, after: int, last: int, why: str, *, routine: bool) -> None:
-        """Execution jumps over the lines after `after`, up to `last`. Only the top level of a file vouches for them."""
+        """Record a jump over the lines after `after`, up to `last`. Only a top-level jump clears `ahead`."""
         if source in self._evidence:
             over = source.inventory.between(after, last)
             found = self._skipped(source, over & source.inventory.following(after), why)
@@ -172,7 +172,7 @@ class Account:
             self.miss_points(source, left & source.inventory.changes, why)
 
     def report(self, location: Location) -> None:
-        """A `PassOver` has named this line, so the account does not name it again."""
+        """Record that a `Skipped` has named this line, so that the account does not repeat it."""
         for source, found in self._evidence.items():
             if source.file == location.file and source.line in (None, location.line):
                 line = location.line if source.line is None else 1

@@ -1,4 +1,4 @@
-"""`set /a`: whole numbers of 32 bits, with C's operators and names that need no percent signs.
+"""Evaluator for `set /a`: 32-bit integers, C operators, and variable names without percent signs.
 
 Source: learn.microsoft.com windows-commands set.
 """
@@ -21,7 +21,7 @@ class NumberError(ValueError):
 
 
 def evaluate(text: str, look: Callable[[str], str | None]) -> tuple[int, dict[str, str]]:
-    """The last value of an expression, and what it sets. Raises NumberError."""
+    """Return an expression's last value and its assignments. Raises ExpressionError."""
     tokens: list[tuple[str, str]] = []
     at = 0
     text = text.replace('"', "").rstrip()
@@ -39,7 +39,7 @@ def evaluate(text: str, look: Callable[[str], str | None]) -> tuple[int, dict[st
 
 
 def whole(text: str) -> int | None:
-    """A number as cmd.exe reads it: decimal, 0x, or octal behind a nought; None: it is none."""
+    """Parse a decimal, hexadecimal (0x) or octal (leading 0) number; return None if it is invalid."""
     plain = text.strip()
     sign = -1 if plain.startswith("-") else 1
     plain = plain.lstrip("+-")
@@ -56,7 +56,7 @@ def _wrapped(number: int) -> int:
 
 
 def _divided(one: int, other: int) -> int:
-    """Towards nought, as C divides."""
+    """Divide, truncating toward zero as in C."""
     if not other:
         raise NumberError("division by zero")
     found = abs(one) // abs(other)
@@ -78,7 +78,7 @@ _OPERATIONS: dict[str, Callable[[int, int], int]] = {
 
 
 class _Reader:
-    """Reads an expression from its first token on; `values`: what it has set."""
+    """A recursive-descent evaluator. `values`: the assignments made so far."""
 
     def __init__(self, tokens: list[tuple[str, str]], look: Callable[[str], str | None]) -> None:
         self.tokens = tokens
@@ -144,6 +144,6 @@ class _Reader:
         return _wrapped(value_of)
 
     def value(self, name: str) -> int:
-        """What a variable holds; one that is not set, or no number, is 0."""
+        """Return a variable's value; 0 if it is unset or not a number."""
         text = self.values.get(name) or self.look(name) or "0"
         return _wrapped(whole(text) or 0)

@@ -1,4 +1,4 @@
-"""What cmd.exe does itself: variables, jumps, calls, conditions, and files as far as a procedure needs them.
+"""Built-in commands of cmd.exe: variables, jumps, calls, conditions and basic file operations.
 
 Source: learn.microsoft.com windows-commands, the page of each.
 """
@@ -37,7 +37,7 @@ Inner = Callable[[Shell, str, int], "Ask | None"]
 
 
 def run(shell: Shell, text: str, node: Plain) -> Ask | None:
-    """Run one command, whose text has all its variables."""
+    """Run one command whose variables are already expanded."""
     text = text.lstrip(f"{BLANK}@")
     name = re.split(r"[\s.:/(]", text, maxsplit=1)[0]
     tracing.ran(name, shell.node, lambda: (unknowns.shown(text), shell.out))
@@ -59,7 +59,7 @@ def _run(shell: Shell, text: str, node: Plain) -> Ask | None:
     return run_program(shell, text.strip(), node.line)
 
 
-# --- what it says, and variables ------------------------------------------------------------------------------
+# --- output and variables ---
 
 
 def _echo(shell: Shell, rest: str, line: int) -> Ask | None:
@@ -174,7 +174,7 @@ def _endlocal(shell: Shell, _: str, __: int) -> Ask | None:
 
 
 def _found(lines: tuple[str, ...], label: str, after: int) -> int | None:
-    """The line behind a label: the next one with that name, or the first from the beginning."""
+    """Return the index of the next line with this label, wrapping around to the start."""
     places = [
         at for at, line in enumerate(lines) if line.lstrip(f"{BLANK}").startswith(":") and label_of(line) == label
     ]
@@ -195,7 +195,7 @@ def _goto(shell: Shell, rest: str, line: int) -> Ask | None:
         shell.executed()
         return shell.end(1, f"the script stops at line {text.at}: label ':{label}' not found")
     shell.unwind(why, to=at)
-    # What belongs to this call goes on with it.
+    # The frame keeps its arguments and locals.
     shell.stack.append(replace(text, at=at + 1))
     stands = tuple(shell.stack), shell.variables, shell.locals, shell.status, shell.texts, shell.disks.files
     if shell.jumps.get(at) == stands:
@@ -231,7 +231,7 @@ def _call(shell: Shell, rest: str, line: int) -> Ask | None:
 
 
 _SUCCESS = (None, 0, 1641, 3010)
-"""What `exit` is given when nothing has failed. The last two mean success with a restart (Windows Installer)."""
+"""Exit codes that mean success. The last two mean success with a restart (Windows Installer)."""
 
 
 def _exit(shell: Shell, rest: str, line: int) -> Ask | None:
@@ -287,9 +287,9 @@ def decide(shell: Shell, node: If, letters: Letters) -> Ask | None:
 
 
 def _holds(shell: Shell, test: Test, left: str, right: str, *, alone: bool = False) -> bool | str:
-    """Whether the condition holds; the mark of what it depends on, where that is not known.
+    """Evaluate a condition. If the result is unknown, return the placeholder that it depends on.
 
-    `alone`: as if there were only what the scenario lists.
+    `alone`: assume that only what the scenario lists exists.
     """
     value = (shell.look(unknowns.plain(left)) or "") if test.what == "defined" else ""
     status = shell.status.mark if isinstance(shell.status, Unsure) else str(shell.status)
@@ -346,7 +346,7 @@ def _type(shell: Shell, rest: str, line: int) -> Ask | None:
 
 
 def _carries(tool: str) -> Inner:
-    """`copy`, `move`, `ren`, `del` and their like: what they do to files."""
+    """Return the handler for `copy`, `move`, `ren`, `del` or a synonym."""
 
     def run(shell: Shell, rest: str, _: int) -> None:
         carry(shell, tool, words_of(rest))
@@ -355,7 +355,7 @@ def _carries(tool: str) -> Inner:
 
 
 def _go_to(shell: Shell, rest: str, line: int) -> Ask | None:
-    """`cd`, with or without `/d`; alone it says where it is."""
+    """Run `cd [/d]`. Without a folder, it prints the working directory."""
     shell.status = 0
     folder = re.sub(r"^\s*/d\b", "", rest, flags=re.IGNORECASE).strip(' "\t')
     if not folder:
@@ -384,7 +384,7 @@ def _make_folder(shell: Shell, rest: str, _: int) -> Ask | None:
 
 
 def _nothing(shell: Shell, _: str, __: int) -> Ask | None:
-    """What changes nothing here, and succeeds."""
+    """Succeed without a simulated effect."""
     shell.status = 0
     return None
 
@@ -400,12 +400,12 @@ def _associate(name: str) -> Inner:
 
 
 def _silent(_: Shell, __: str, ___: int) -> Ask | None:
-    """What changes nothing here, not even the error level."""
+    """Do nothing, and keep the error level."""
     return None
 
 
 def _moment(name: str) -> Inner:
-    """`date` and `time`, which say it."""
+    """Return the handler for `date` or `time`."""
 
     def run(shell: Shell, rest: str, line: int) -> Ask | None:
         shell.status = 0
@@ -415,14 +415,14 @@ def _moment(name: str) -> Inner:
 
 
 def _version(shell: Shell, rest: str, line: int) -> Ask | None:
-    """`ver`, of which nobody reads on the screen."""
+    """Run `ver`. Its output matters only when redirected."""
     shell.status = 0
     version = shell.unknown("depends on the Windows version, which is unknown")
     return None if shell.out == CONSOLE else shell.say(f"\nMicrosoft Windows [Version {version}]", line, f"ver{rest}")
 
 
 def _directory(shell: Shell, rest: str, line: int) -> Ask | None:
-    """`dir` and `vol`: they fail where nothing is there; `dir /b *.reg` says the names of files."""
+    """Run `dir` or `vol`, which fail for a missing path. `dir /b *.reg` lists file names."""
     words = words_of(rest)
     path = next((word for word in words if not word.startswith("/")), ".")
     files = loops.files_of(shell, path) if set("*?") & set(path) else []
@@ -460,10 +460,9 @@ INNER: dict[str, Inner] = {
     "popd": _pop,
     **dict.fromkeys(("title", "color", "cls", "pause", "break", "rem"), _silent),
 }
-"""What cmd.exe does itself, by its name."""
 
 _HAND_ON = ("echo", "set", "call")
-"""What they are given goes on as it is; the others work with it."""
+"""Commands that pass their text on with its placeholders. The others get assumed text decoded."""
 
 _NAMES = "|".join(sorted(INNER, key=len, reverse=True))
 INNER_NAME = re.compile(rf"({_NAMES})(?=[\s.,:;=/\\+\[\](\"]|\Z)", re.IGNORECASE)

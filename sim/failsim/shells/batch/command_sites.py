@@ -1,7 +1,6 @@
-"""The commands of a batch file that could change a registry, a service or the cluster, and the jumps between them.
+"""Static analysis of a batch file: the commands that could change a registry, a service or the cluster, and its jumps.
 
-This is read from the text alone, without the interpreter. A variable may hold anything. A set of points is an integer,
-with one bit for each point.
+Variables are assumed to hold anything. A set of command sites ("points") is an integer bit mask.
 """
 
 from __future__ import annotations
@@ -152,7 +151,7 @@ _ANY = "\ue000"
 
 
 def _protected(line: str) -> str:
-    """A line that parses without being expanded: what stands within `%name%` is not syntax."""
+    """Hide syntax characters inside `%name%`, so that the line parses without expansion."""
     return _PERCENT.sub(lambda found: found[0][1:] if found["loop"] else found[0].translate(_HIDE), line)
 
 

@@ -1,6 +1,6 @@
-r"""What cmd.exe puts in place of `%x%`, `%1`, `%~dp0`, the letter of a loop and `!x!`.
+"""Variable expansion in cmd.exe: `%x%`, `%1`, `%~dp0`, loop variables and `!x!`.
 
-`%x%` is put in when a line is read, before anything in it is understood; a letter and `!x!` when its command runs.
+`%x%` is expanded when a line is read, before parsing. Loop variables and `!x!` are expanded when the command runs.
 
 Sources:  learn.microsoft.com windows-commands set, call, for and setlocal; fact 186. Measured in
           `tests/shells/batch.jsonl`.
@@ -16,7 +16,7 @@ from failsim.shells.batch import unknowns
 from failsim.shells.windows_defaults import FOLDER
 
 LONGEST = 8191
-"""Characters that a line may have, and so a variable."""
+"""This also limits the length of a variable."""
 
 _ARGUMENT = re.compile(r"%(?:(?P<all>\*)|(?:~(?P<parts>[fdpnxsatz]*))?(?P<digit>\d))", re.IGNORECASE)
 _VARIABLE = re.compile(r"%(?P<name>[^%:]+)(?::(?P<change>[^%]*))?%")
@@ -33,14 +33,14 @@ Look = Callable[[str], "str | None"]
 
 
 class LengthError(ValueError):
-    """A line that cmd.exe refuses for its length."""
+    """A line exceeds cmd.exe's length limit."""
 
 
 def percent(line: str, look: Look, arguments: tuple[str, ...], *, batch: bool, given: str | None = None) -> str:
-    """A line with its variables and arguments put in; `arguments` begin with the script's name.
+    """Expand variables and arguments in a line. `arguments[0]` is the script's name.
 
-    `batch` False: it was typed, where `%%` stays and what nobody has set does too.
-    `given`: the arguments as they were written, for `%*`, which `shift` does not change.
+    `batch` False: interactive mode, which leaves `%%` and unset variables as they are.
+    `given`: the original argument text for `%*`, which `shift` does not change.
     """
     built: list[str] = []
     at = 0
@@ -59,7 +59,7 @@ def percent(line: str, look: Look, arguments: tuple[str, ...], *, batch: bool, g
             built.append(given if argument["all"] and given is not None else _argument(argument, arguments))
             at = argument.end()
         elif variable is None or value is None:
-            # In a batch file one that is not set is nothing; with a change behind it, the change is left.
+            # In a batch file, an unset `%x%` expands to nothing; for `%x:modifier%`, the modifier remains.
             undefined = variable is not None
             at = mark + 1
             if not batch:
@@ -73,12 +73,12 @@ def percent(line: str, look: Look, arguments: tuple[str, ...], *, batch: bool, g
 
 
 def needs_arguments(line: str) -> bool:
-    """Whether a line does something with `%1` or `%*`, and does not only print it, or ask what it is."""
+    """Return whether a line uses `%1` or `%*` for more than printing or comparing it."""
     return _TALK.match(line) is None and _GIVEN.search(_TEST.sub("", _OTHER.sub("", line))) is not None
 
 
 def has_default(line: str, lines: tuple[str, ...]) -> bool:
-    """Whether a line keeps an argument in a variable that another line fills where there is none."""
+    """Return whether a line stores an argument in a variable for which another line has a default."""
     kept = _KEPT.match(line)
     if kept is None:
         return False
@@ -88,7 +88,7 @@ def has_default(line: str, lines: tuple[str, ...]) -> bool:
 
 
 def tests_arguments(line: str) -> bool:
-    """Whether a line asks what `%1` is, and knows what to do without one: `if "%~1"=="undo" goto undo`."""
+    """Return whether a line compares an argument, and so works without one: `if "%~1"=="undo" goto undo`."""
     return _TEST.search(line) is not None
 
 
@@ -107,7 +107,7 @@ def _argument(found: re.Match[str], arguments: tuple[str, ...]) -> str:
 
 
 def parts_of(text: str, wanted: str) -> str:
-    """`%~dpnx1`: the parts of a path; without a letter, the text without its quotes."""
+    """Apply path modifiers, as in `%~dpnx1`. With none, only strip the quotes."""
     text = text.strip('"')
     wanted = wanted.lower()
     if not wanted or not text:
@@ -125,7 +125,7 @@ def parts_of(text: str, wanted: str) -> str:
 
 
 def changed(value: str, change: str) -> str:
-    """`%x:~2,3%`, a piece of it, or `%x:old=new%`, with something else in place of a text, whatever its case."""
+    """Apply a substring (`%x:~2,3%`) or a case-insensitive replacement (`%x:old=new%`)."""
     mark = unknowns.UNKNOWN.search(value)
     if mark is not None:
         return mark[0]
@@ -149,7 +149,7 @@ def changed(value: str, change: str) -> str:
 
 
 def letters(text: str, values: Mapping[str, str]) -> str:
-    """The letters of the loops around a command (`%a`, `%~nxa`) with what they stand for."""
+    """Expand the variables of the enclosing loops (`%a`, `%~nxa`)."""
     if not values or "%" not in text:
         return text
     built, at = "", 0
@@ -174,7 +174,7 @@ def letters(text: str, values: Mapping[str, str]) -> str:
 
 
 def delayed(text: str, look: Look) -> str:
-    """`!x!`, where `setlocal enabledelayedexpansion` allows it; a caret there keeps a mark as it is."""
+    """Expand `!x!` (`setlocal enabledelayedexpansion`). A caret escapes the next character."""
     if "!" not in text:
         return text
     built, at = "", 0

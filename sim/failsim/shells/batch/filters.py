@@ -1,4 +1,4 @@
-"""Programs that read a text and say part of it: `find`, `findstr`, `more`, `sort`, and what names the machine.
+"""Text filters (`find`, `findstr`, `more`, `sort`), `hostname` and `whoami`.
 
 Source: learn.microsoft.com windows-commands, the page of each.
 """
@@ -31,7 +31,7 @@ def _lines(shell: Shell, files: list[str]) -> list[str]:
 
 
 def missing(shell: Shell, file: str) -> str:
-    """What stands in a file that is not beside the script: nothing, where it cannot be anywhere else."""
+    """Return the text of a file that was not supplied: empty if it cannot exist, otherwise unknown."""
     file = unknowns.plain(file)
     there = shell.surroundings.has(file, shell.disks, shell.node)
     return "" if there is False else shell.unknown(not_supplied(file))
@@ -55,7 +55,7 @@ def _findstr(shell: Shell, words: list[str]) -> tuple[int, str]:
 
 
 def _as_python(pattern: str) -> str:
-    r"""findstr's few marks: `.`, `*`, `^`, `$`, `[class]`, `\x`, `\<` and `\>`."""
+    r"""Translate findstr's syntax to `re`: `.`, `*`, `^`, `$`, `[class]`, `\x`, `\<` and `\>`."""
     built, at = "", 0
     while at < len(pattern):
         char = pattern[at]
@@ -79,7 +79,7 @@ def _as_python(pattern: str) -> str:
 
 
 def _matching(shell: Shell, pattern: str, letters: str, files: list[str]) -> tuple[int, str]:
-    """The lines that match, or with `/v` those that do not; where nobody knows that of one, there may be more."""
+    """Filter lines by a pattern (`/v` inverts). If a match is unknown, so is the rest of the output."""
     found: list[tuple[int, str]] = []
     unsure = skipped.mark_in(shell, pattern)
     for number, line in enumerate(_lines(shell, files), 1):
@@ -118,7 +118,7 @@ Mandatory Label\High Mandatory Level  Label  S-1-16-12288
 
 
 def _who(shell: Shell, words: list[str]) -> tuple[int, str]:
-    """Whoever runs the script is an administrator, and does so as one (assumed); the name is another one."""
+    """Run `whoami`. The user is assumed to be an elevated administrator, whose name is unknown."""
     name = f"{shell.look('userdomain')}\\{shell.look('username')}".lower()
     switches, _ = _options(words)
     more = shell.unknown("depends on the account that runs the script, which is unknown")
@@ -135,4 +135,4 @@ FILTERS: dict[str, Filter] = {
     "hostname": lambda shell, _: (0, shell.node),
     "whoami": _who,
 }
-"""What they say, and their exit status."""
+"""Each returns its exit code and output."""

@@ -1,6 +1,6 @@
-"""The machine that runs a batch file, one thing after the other, until the world is asked for something.
+"""The batch interpreter's main loop, which runs tasks from a stack until one makes a request of the simulator.
 
-Assumed:  whoever runs the file answers its questions with yes.
+Assumed:  the user answers confirmation prompts with yes.
 """
 
 from __future__ import annotations
@@ -43,10 +43,10 @@ from failsim.syntax import batch
 from failsim.syntax.batch import Block, For, If, Joined, Node, Plain
 
 MOST_STEPS = 100_000
-"""So many steps may a script take without asking for anything."""
+"""The limit on interpreter steps between two requests."""
 
 MOST_ASKS = 5_000
-"""So often may it ask: a loop that looks once a second gets through an hour."""
+"""The limit on requests per script: enough to poll once a second for an hour."""
 
 
 _NO_FILE = re.compile(r"[*?]|\d:\d\d:|\d/\d\d?/\d|\A/dev/null")
@@ -96,7 +96,7 @@ class Batch(Shell):
         return asked
 
     def _next(self, answer: Answer | None) -> Ask:
-        """The next ask. What does nothing without arguments is not known at its end."""
+        """Return the next request. A script that did nothing for lack of arguments is reported at its end."""
         asked = self._resume(answer)
         if isinstance(asked, Enter):
             self.untold = None
@@ -112,7 +112,7 @@ class Batch(Shell):
         self.go_to(*self.folders)
         self.asks += 1
         if self.asks > MOST_ASKS:
-            self.asks = 0  # what is left to be said is asked as well
+            self.asks = 0  # the final reports are requests too
             return self.cut_off(1, f"the script did not finish within {MOST_ASKS:,} steps (commands and waits)")
         try:
             for _ in range(MOST_STEPS):
@@ -179,7 +179,7 @@ class Batch(Shell):
         return None
 
     def _told(self, task: Told, answer: Answer) -> Ask | None:
-        """A command has returned."""
+        """Apply the exit code and output of a command that has returned."""
         answer = replace(answer, output=task.says) if task.says and not answer.error else answer
         if answer.output == CANCELLED and not (self.read or "").strip().lower().startswith("n"):
             return self.pass_over(task.line, task.text, UNANSWERED, answer.status)
@@ -194,7 +194,7 @@ class Batch(Shell):
         return None
 
     def _found(self, asked: QueryKey | CompareKeys, answer: Answer) -> tuple[str, str]:
-        """What `reg` says of keys, and where: on a server there may be more than a scenario lists."""
+        """Return `reg`'s output and its stream, allowing for keys and values that the scenario does not list."""
         found = answer.error is None and (isinstance(asked, CompareKeys) or not answer.status)
         finds, more = self.surroundings.finds(asked, found=found, node=self.node, output=answer.output)
         about = str(asked.target.key).lower() if isinstance(asked, QueryKey) and asked.name is None else ""
@@ -209,7 +209,7 @@ class Batch(Shell):
         return f"\n{'' if answer.error else answer.output}\n{mark}", self.out
 
     def _read(self, text: Text) -> None:
-        """Read the next command of a script; at its end, what it set locally ends too."""
+        """Read the script's next statement. At the end of the script, close its `setlocal` scopes."""
         if text.at >= len(text.lines):
             self.leave(text)
             return
@@ -228,7 +228,7 @@ class Batch(Shell):
             self.stack.append(Run(node))
 
     def _miss_arguments(self, text: Text, after: int) -> None:
-        """Say, once, that a line needs what the script was not given."""
+        """Report, once, that a line needs arguments that the script was not given."""
         for at in range(text.at, min(after, len(text.lines))):
             line = text.line or at + 1
             told = PassOver(line, text.lines[at].strip(), _NO_ARGUMENTS, text.location(line))
@@ -248,7 +248,7 @@ class Batch(Shell):
         self.stack.append(Run(task.loop.body, joined_letters(task.letters, ((task.loop.letter, str(task.number)),))))
 
     def _inner(self, machine: Inner) -> Ask | None:
-        """Let the script of another shell go on; all that it does is done by one line of this one."""
+        """Resume a nested shell. All its requests are attributed to the line that started it."""
         machine.disks = self.disks
         asked = nested(self._in_file(machine.resume(self.answer), machine), self.location(self.inner_line))
         self.disks = machine.disks
@@ -282,7 +282,7 @@ class Batch(Shell):
         return asked
 
     def _in_file(self, asked: Ask, machine: Inner) -> Ask:
-        """What the other shell asks for, with the name of the file that it runs."""
+        """Add the nested script's file name to the location of its request."""
 
         def named(location: Location) -> Location:
             return replace(location, file=location.file or self.inner_file)
@@ -328,7 +328,7 @@ class Batch(Shell):
             self.stack.append(Run(inner[0], letters))
 
     def _redirect(self, node: Plain | Block, letters: Letters) -> bool:
-        """Send output where it is to go until the command has ended; whether its files can be opened."""
+        """Apply a command's redirections until it ends. Return whether the files can be opened."""
         if not node.redirects:
             return True
         self.stack.append(Restore(self.out, self.errors, self.read))
@@ -359,14 +359,14 @@ class Batch(Shell):
         return True
 
     def _unopened(self, name: str) -> str:
-        """Why output cannot go into a file, so that its command does not run; empty: it can."""
+        """Return why an output file cannot be opened, which stops its command; empty if it can."""
         if f"file {unknowns.plain(name)}".lower() in (self.out.lower(), self.errors.lower()):
             return Reason("it is already open", "use 2>&1 to send output and errors to one file")
         invalid = not name.strip('"') or _NO_FILE.search(unknowns.plain(name))
         return Reason("the file name is invalid", "correct the file name") if invalid else ""
 
     def _pipe_on(self, inner: tuple[Node, ...], letters: Letters, before: Restore | None) -> None:
-        """Run the first of what a pipe joins, with what the one before it has said."""
+        """Run the next stage of a pipeline, with the previous stage's output as its input."""
         here = Restore(self.out, self.errors, self.read) if before is None else before
         if before is not None:
             self.read = self.take_text()

@@ -1,4 +1,4 @@
-"""`for`: over words, numbers, the lines of a text, of files, and of what a command says.
+"""`for` loops: over words, numbers, and the lines of a string, a file or a command's output.
 
 Source: learn.microsoft.com windows-commands for.
 """
@@ -20,7 +20,6 @@ _OTHER = r"\s+(?=(?:tokens|skip|eol|usebackq|delims)\b)"
 
 
 def begin(shell: Shell, loop: For, letters: Letters) -> Ask | None:
-    """Begin a loop."""
     over = shell.expand(loop.over, letters)
     match loop.kind:
         case "l" if unknowns.DOUBTFUL.search(over):
@@ -47,13 +46,12 @@ def begin(shell: Shell, loop: For, letters: Letters) -> Ask | None:
 
 
 def _items(shell: Shell, over: str) -> list[str]:
-    """The words of the list; one with a wildcard stands for the files that match it."""
+    """Return the loop's items, with wildcards expanded to file names."""
     words = words_of(over)
     return [item for word in words for item in (files_of(shell, word) if set("*?") & set(word) else [word])]
 
 
 def files_of(shell: Shell, path: str) -> list[str]:
-    """The names of the files that a path with a wildcard stands for."""
     path = unknowns.plain(path)
     pattern = path.strip('"').replace("/", "\\").rpartition("\\")[2].lower()
     files = {*shell.surroundings.files, *map(str.lower, shell.disks.below(path, shell.node))}
@@ -84,7 +82,7 @@ def _over_lines(shell: Shell, loop: For, letters: Letters, over: str) -> None:
 
 
 def over_text(shell: Shell, loop: For, text: str, letters: Letters) -> None:
-    """Go over the lines of a text; of one with something unknown in it nobody knows even how many."""
+    """Loop over the lines of a text. If any of it is unknown, so is the line count, and the body is skipped."""
     mark = unknowns.UNKNOWN.search(text)
     if mark is not None:
         skipped.leave_out(shell, mark[0], loop.body)
@@ -93,7 +91,7 @@ def over_text(shell: Shell, loop: For, text: str, letters: Letters) -> None:
 
 
 def _rounds(loop: For, text: str) -> tuple[Letters, ...]:
-    """What the letters stand for with each line that has one of the wanted words."""
+    """Return the loop variables for each line that has a requested token."""
     options = loop.options.strip().strip('"')
     skip = re.search(r"skip=(\d+)", options, re.IGNORECASE)
     ends = re.search(r"eol=(.)", options, re.IGNORECASE)
@@ -111,7 +109,7 @@ def _rounds(loop: For, text: str) -> tuple[Letters, ...]:
 
 
 def _wanted(line: str, tokens: str, delims: str) -> list[str] | None:
-    """The words of a line that `tokens=` names, each once; `*` is the rest as it stands. None: it has none of them."""
+    """Return the fields that `tokens=` selects, each once; `*` is the rest of the line. None if it has none."""
     parts = re.finditer(f"[^{re.escape(delims)}]+", unknowns.plain(line)) if delims else ()
     places = [part.span() for part in parts] if delims else [(0, len(line))]
     numbers: set[int] = set()

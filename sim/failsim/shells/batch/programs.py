@@ -1,6 +1,6 @@
-"""The programs that a batch file starts: those that are modelled, those that change nothing here, and other shells.
+"""External programs in a batch file: modelled tools, harmless programs and other shells.
 
-Nothing that could change a registry, a service or the cluster is passed over without a word.
+A skipped command that could change a registry, a service or the cluster is always reported.
 
 Sources:  learn.microsoft.com windows-commands, the page of each; PsExec: Sysinternals.
 """
@@ -54,7 +54,7 @@ from failsim.shells.windows_defaults import BITS_32, has_users_key
 
 
 def run_program(shell: Shell, text: str, line: int) -> Ask | None:
-    """Start what is no command of cmd.exe itself."""
+    """Run a command that is not built into cmd.exe."""
     marked, text = text, unknowns.shown(text)
     try:
         words = split(text)
@@ -119,10 +119,7 @@ def _is_allowed(shell: Shell, text: str) -> bool:
 
 
 def _look(shell: Shell, tool: str, *, asks: bool = False) -> None:
-    """A program that finds something that is not simulated; who only copies or logs succeeds (assumed).
-
-    `asks`: its exit status says what it has found.
-    """
+    """Give a program that is not simulated unknown output, and assume success. `asks`: its exit code is unknown too."""
     shell.assume(0, f"{tool} succeeds")
     mark = shell.unknown(f"depends on the result of '{tool}', which is unknown")
     if shell.out != CONSOLE:
@@ -147,7 +144,7 @@ def alters(shell: Shell, text: str) -> bool:
 
 
 def request(shell: Shell, text: str) -> Request | None:
-    """What one of the known programs is asked for; None: it is none, or does not understand it."""
+    """Parse a command of a modelled program; return None for another program or invalid syntax."""
     try:
         words = split(unknowns.shown(text))
         known = tool_of(words[0]) in PROGRAMS
@@ -165,7 +162,7 @@ def _asks_for_more(words: list[Word], error: CommandError) -> bool:
 
 
 def _ask_elsewhere(shell: Shell, words: list[Word]) -> None:
-    """`sc query` of another service, `reg query` of a key of the users."""
+    """Run `sc query` for an unlisted service, or `reg query` for a user key."""
     texts = [word.text for word in words]
     key = next((text for text in texts[2:3] if tool_of(words[0]) == "reg"), "")
     _look(shell, " ".join((tool_of(words[0]), *texts[1:3])), asks=not has_users_key(key) or "/v" in texts)
@@ -181,7 +178,7 @@ def _known(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
         if _asks_for_more(words, error):
             _ask_elsewhere(shell, words)
             return None
-        # What is right and not modelled would succeed.
+        # A valid command that is not modelled would succeed.
         succeeds = error.code in (Code.NOT_MODELLED, Code.OTHER_HIVE)
         return shell.pass_over(line, text, rejected(error), int(not succeeds))
     if isinstance(command.request, ImportFile | RestoreKey | ExportKey | SaveKey):
@@ -204,7 +201,7 @@ def _known(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
         return None
     if shell.out != CONSOLE and only_reads(command) and not isinstance(command.request, ExportKey | SaveKey):
         if isinstance(command.request, OnCluster) and command.request.verb is not ClusterVerb.QUORUM:
-            _look(shell, "cluster /list")  # what it is called, and the version of Windows
+            _look(shell, "cluster /list")  # prints the cluster name and the Windows version
             return None
         asked = command.request if isinstance(command.request, QueryKey | CompareKeys) else None
         shell.stack.append(Told(asked=asked))
@@ -221,17 +218,16 @@ def _asks_for_one(words: list[str], names: Names) -> bool:
 
 
 def _has(shell: Shell, request: ImportFile | RestoreKey) -> bool:
-    """Whether the file is there; the cluster's own have a place."""
+    """Return whether the file exists. Files on the quorum resource are assumed to."""
     held = shell.surroundings.held(request.file, shell.disks, shell.node)
     return held is not None or request.file.upper().startswith(QUORUM)
 
 
 def _files(shell: Shell) -> Files:
-    """How commands read files where the script is now."""
     return shell.surroundings.readers(shell.disks, shell.node)
 
 
-# --- what starts other commands ---------------------------------------------------------------------------------
+# --- programs that start other commands ---
 
 Starter = Callable[[Shell, str, "list[Word]", int], "Ask | None"]
 
@@ -242,7 +238,7 @@ def _rest(text: str, words: list[Word], at: int) -> str:
 
 
 def _within(text: str) -> str:
-    """What another shell gets: `"reg add ..."` without the quotes around it."""
+    """Strip the quotes around a command that is passed to another shell: `"reg add ..."`."""
     text = text.strip()
     return text[1:].rpartition('"')[0] if text.startswith('"') and text.endswith('"') and len(text) > 1 else text
 
@@ -274,7 +270,7 @@ _WITH_VALUE = ("-u", "-p", "-n", "-w", "-a", "-r", "-g")
 
 
 def _psexec(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
-    r"""`psexec \\NODE1,NODE2 [-s] [-u USER] COMMAND`: there, where nobody answers a question."""
+    r"""`psexec \\NODE1,NODE2 [-s] [-u USER] COMMAND`: runs on those nodes, where prompts are not answered."""
     nodes: list[str] = []
     at = 0
     while at < len(words):
@@ -316,7 +312,7 @@ def _node(shell: Shell, name: str) -> str | None:
     return shell.disks.machine(name, shell.node)
 
 
-# --- what waits, restarts and ends ------------------------------------------------------------------------------
+# --- programs that wait, restart or kill ---
 
 
 def _wait(shell: Shell, seconds: int) -> Ask | None:
@@ -330,7 +326,7 @@ def _timeout(shell: Shell, text: str, _: list[Word], __: int) -> Ask | None:
 
 
 def _ping(shell: Shell, text: str, words: list[Word], _: int) -> Ask | None:
-    """It waits a second between two echoes, of which there are four, and says whether a node of the cluster is up."""
+    """Wait a second between echoes (four by default), and report whether a cluster node is up."""
     found = re.search(r"\s[-/]n\s+(\d{1,6})\b", text, re.IGNORECASE)
     seconds = (int(found[1]) if found else 4) - 1
     node = next((node for word in words if (node := _node(shell, word.text)) is not None), None)
@@ -395,7 +391,7 @@ def _shut_down_here(shell: Shell, stop: Command, line: int, *, restarts: bool) -
 
 
 def _taskkill(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
-    """A process of a resource that is ended is a failure to the cluster."""
+    """Kill a process. For a resource's process, the cluster sees a resource failure."""
     options = [word.text for word in words]
     names = [options[at + 1] for at, word in enumerate(options[:-1]) if word.lower() in ("/im", "-im", "/fi", "-im")]
     for name in names:
@@ -409,7 +405,7 @@ def _taskkill(shell: Shell, text: str, words: list[Word], line: int) -> Ask | No
 
 
 def _wmic(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
-    """`wmic`: what it calls as another tool would."""
+    """Translate a `wmic` call to the equivalent command."""
     node = re.search(r"/node:\"?([\w.-]+)", text, re.IGNORECASE)
     there = re.search(r"process\s+call\s+create\s+(.*)", text, re.IGNORECASE)
     service = re.search(r"name\s*=\s*[\"']*([^\"')]+).*call\s+(start|stop)service", text, re.IGNORECASE)
@@ -464,7 +460,7 @@ def _sqlcmd(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
 
 
 _TAKES = ("ex", "ep", "ve", "w", "in", "if", "of", "o", "ps", "con", "wo")
-"""How switches of powershell.exe begin that a value follows, besides those that say what is run."""
+"""Prefixes of the powershell.exe switches that take a value, other than those that give the code to run."""
 
 
 def _powershell(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
@@ -498,7 +494,7 @@ def _powershell(shell: Shell, text: str, words: list[Word], line: int) -> Ask | 
 
 
 def _decoded(text: str) -> str:
-    """What `-EncodedCommand` says: base64 of UTF-16."""
+    """Decode the argument of `-EncodedCommand`: base64 of UTF-16."""
     try:
         return base64.b64decode(text).decode("utf-16-le")
     except ValueError:

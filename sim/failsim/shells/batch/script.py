@@ -1,4 +1,4 @@
-"""A batch file as the world runs it: see `failsim.shells.protocol`."""
+"""Entry points of the batch interpreter: see `failsim.shells.protocol`."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from failsim.shells.environment import Surroundings
 
 
 def script(text: str, surroundings: Surroundings) -> Batch:
-    """A batch file before its first command; what it does wrong, cmd.exe finds when it comes to it."""
+    """Return a batch file, ready to run. As in cmd.exe, syntax errors surface only when they are reached."""
     return Batch(text, surroundings)
 
 
 def changes(text: str, surroundings: Surroundings) -> Iterable[tuple[int, str]]:
-    """What would change something in a batch file, by its line, whether it comes to that or not."""
+    """Return the line number and text of each command that could change something, reachable or not."""
     return skipped.changes(Batch(text, surroundings), lines_of(text))

@@ -1,7 +1,6 @@
-"""What depends on something that nobody knows here: it is not run, and said by line where it changes anything.
+"""Branches that depend on unknown values: they are skipped, and their changes are reported by line.
 
-A text with something unknown in it has a character for that (see `marks`). Where it decides whether commands run, what
-they would have set is not known either.
+Unknown values are placeholder characters (see `unknowns`). Variables that a skipped branch sets become unknown too.
 """
 
 from __future__ import annotations
@@ -20,19 +19,19 @@ _SETS = re.compile(r'set\s+(?:/[ap]\s+)?"?([^=\s"]+)\s*[-+*/%&^|<>]*=', re.IGNOR
 
 
 def why(shell: Shell, text: str) -> str:
-    """What a text depends on, whatever is done with it; empty: one can work with it."""
+    """Return the reason for the first unknown value in a text; empty if there is none."""
     found = unknowns.UNKNOWN.search(text)
     return "" if found is None else shell.unknowns[unknowns.number_of(found[0])].why
 
 
 def mark_in(shell: Shell, *texts: str) -> str:
-    """What stands for that on which it depends what these texts say; empty: all of it is known."""
+    """Return a placeholder for the first unknown or assumed value in the texts; empty if there is none."""
     found = unknowns.DOUBTFUL.search("".join(texts))
     return "" if found is None else unknowns.unknown(unknowns.number_of(found[0]))
 
 
 def alone(shell: Shell, text: str) -> str:
-    """A text as it is if there is only what the scenario lists, as far as that says it."""
+    """Replace placeholders, where possible, with their values if only what the scenario lists exists."""
 
     def put_in(found: re.Match[str]) -> str:
         known = shell.unknowns[unknowns.number_of(found[0])].alone
@@ -42,9 +41,9 @@ def alone(shell: Shell, text: str) -> str:
 
 
 def only_makes(shell: Shell, mark: str, chosen: Node | None, *others: Node | None) -> bool:
-    """Whether commands only make the key that is missing, if it is: `reg query KEY || reg add KEY`, or change nothing.
+    """Return whether the commands change nothing, or only create the key in question: `reg query KEY || reg add KEY`.
 
-    Then it is the same in the end, whatever the answer; they run as if only that were there which the scenario lists.
+    Both branches then end in the same state, so they run as if only what the scenario lists exists.
     """
     about = shell.unknowns[unknowns.number_of(mark)].about
     texts = [each.text.strip(f"{BLANK}@") for each in _plain(chosen)]
@@ -64,7 +63,7 @@ def _makes(shell: Shell, text: str, about: str) -> bool:
 
 
 def leave_out(shell: Shell, mark: str, *nodes: Node | None) -> None:
-    """Do not run these commands, and say so of each that changes something."""
+    """Skip these commands, and report each that changes something."""
     reason, mark = prefixed("whether it runs", why(shell, mark)), mark_in(shell, mark)
     shell.miss(reason, *nodes)
     for node in nodes:
@@ -72,7 +71,7 @@ def leave_out(shell: Shell, mark: str, *nodes: Node | None) -> None:
             text = each.text.strip(f"{BLANK}@")
             sets = _SETS.match(text)
             if sets is not None:
-                # `if "%HOUR:~0,1%"==" " set HOUR=0%HOUR:~1,1%`: it is a piece of the time as before.
+                # `if "%HOUR:~0,1%"==" " set HOUR=0%HOUR:~1,1%`: HOUR is an assumed value either way.
                 if not (unknowns.serves(text[sets.end() :]) and unknowns.serves(shell.look(sets[1]) or "")):
                     shell.set(sets[1], mark)
             elif alters(shell, text):
@@ -86,7 +85,7 @@ def _plain(node: Node | None) -> list[Plain]:
 
 
 def alters(shell: Shell, text: str) -> bool:
-    """Whether a command may change a registry, a service or the cluster, or where the script goes on."""
+    """Return whether a command may change a registry, a service, the cluster or the control flow."""
     from failsim.shells.batch import builtins, programs  # noqa: PLC0415 - they need this
 
     found = builtins.INNER_NAME.match(text)
@@ -99,8 +98,9 @@ _TALKS = re.compile(r"(?:echo|rem|exit|goto|call|endlocal|pause|timeout|title|cl
 
 
 def next_change(shell: Shell, reason: str, *, in_section: bool = False, here: bool = False) -> PassOver | None:
-    """The first line, and what stands there, that a script does not come to when it ends now, and that would change
-    something; `in_section`: up to the next label; `here`: none of a script that has called it.
+    """Return a report of the first change that is not reached if the script ends now.
+
+    `in_section`: search only up to the next label. `here`: do not search the calling scripts.
     """
     scripts = [task for task in reversed(shell.stack) if isinstance(task, Text)]
     for text in scripts[:1] if here else scripts:
@@ -119,7 +119,7 @@ def next_change(shell: Shell, reason: str, *, in_section: bool = False, here: bo
 
 
 def changes(shell: Shell, lines: tuple[str, ...]) -> Iterator[tuple[int, str]]:
-    """What would change something in a script, by its line, whether it is come to or not."""
+    """Yield the line number and text of each command that could change something, reachable or not."""
     at = 0
     while at < len(lines):
         try:

@@ -1,7 +1,7 @@
-"""What a batch file in progress is: a stack of what is still to be done, variables, files, and where output goes.
+"""The batch interpreter's state: task stack, variables, files and streams.
 
-Everything is a value or a short list of values, so it is copied in no time. `goto` and `exit` unwind the stack up to
-the text that they are about; what stands on it by then puts back what it changed (`Restore`, `Apart`).
+Everything is immutable or a short list, so copies are cheap. `goto` and `exit` unwind the stack to their script's
+frame, restoring each `SavedStreams` and `SavedShell` on the way.
 """
 
 from __future__ import annotations
@@ -28,23 +28,22 @@ from failsim.syntax.batch_encoding import console_text
 from failsim.text import TextError
 
 DEEPEST = 200
-"""So deep may it call itself."""
 
 Letters = tuple[tuple[str, str], ...]
-"""The letters of the loops around a command, and what they stand for."""
+"""The variables of the enclosing `for` loops, as (letter, value) pairs."""
 
 CONSOLE, NUL = "console", "nul"
 """Where output goes, besides `file NAME` and `text N`, which a pipe or a loop reads."""
 
 
-# --- what is still to be done ---------------------------------------------------------------------------------
+# --- tasks ---
 
 
 class Text(Struct, frozen=True):
-    """The rest of a script, from line `at` (from 0): one call of it. `arguments` begin with its name.
+    """A call frame: a script and its next line `at` (from 0). `arguments[0]` is the script's name.
 
-    `line` None: it is a file; else all of it stands on that line of one. `prefix`: the line from which another file was
-    called. `locals`: how many `setlocal` were open before it. `shell`: `exit` ends this, and not only `exit /b`.
+    `line`: the line it is embedded in; None for a file. `prefix`: the label of the calling line in another file.
+    `locals`: the `setlocal` depth on entry. `shell`: a plain `exit` unwinds to this frame.
     `file` and `called_at`: as in a `Location`. `given`: `%*`. `routine`: it is a `call :label`.
     """
 
@@ -67,19 +66,18 @@ class Text(Struct, frozen=True):
         return Source(self.lines, self.file, self.line)
 
     def location(self, line: int) -> Location:
-        """Where one of its lines is."""
         return Location(line, self.file, self.called_at)
 
 
 class Run(Struct, frozen=True):
-    """A command, with the letters of the loops around it."""
+    """A command to run, with its loop variables."""
 
     node: Node
     letters: Letters = ()
 
 
 class Next(Struct, frozen=True):
-    """What follows `&&` or `||` (`by`), or goes on behind a pipe, once the command before has ended."""
+    """The commands after `&`, `&&` or `||` (`by`), to run when the previous command ends."""
 
     by: str
     commands: tuple[Node, ...]
@@ -87,7 +85,7 @@ class Next(Struct, frozen=True):
 
 
 class Restore(Struct, frozen=True):
-    """Where output goes and input comes from outside of a redirection."""
+    """The streams to restore after a redirection."""
 
     out: str
     errors: str
@@ -95,7 +93,7 @@ class Restore(Struct, frozen=True):
 
 
 class Piped(Struct, frozen=True):
-    """What the left side of a pipe has said goes to the right side, whose variables are its own."""
+    """The remaining stages of a pipeline. Each has its own variables."""
 
     commands: tuple[Node, ...]
     letters: Letters
@@ -103,7 +101,7 @@ class Piped(Struct, frozen=True):
 
 
 class Apart(Struct, frozen=True):
-    """The state of the shell that started another one, which has ended. `job`: nobody waits for that one."""
+    """The parent shell's state, restored when a child shell ends. `job`: nonzero if the child is not awaited."""
 
     variables: Any
     locals: Any
@@ -115,7 +113,7 @@ class Apart(Struct, frozen=True):
 
 
 class Each(Struct, frozen=True):
-    """The rounds of a loop that are left: the values of its letters in each."""
+    """The remaining iterations of a loop, as the loop variables of each."""
 
     loop: For
     rounds: tuple[Letters, ...]
@@ -123,7 +121,7 @@ class Each(Struct, frozen=True):
 
 
 class Count(Struct, frozen=True):
-    """`for /l`, whose next round has this number."""
+    """A `for /l` loop; `number` is its next value."""
 
     loop: For
     number: int
@@ -133,7 +131,7 @@ class Count(Struct, frozen=True):
 
 
 class Lines(Struct, frozen=True):
-    """`for /f` goes over what its command has said; the error level stays `status`."""
+    """A `for /f` loop that waits for its command's output. The error level stays `status`."""
 
     loop: For
     letters: Letters
@@ -142,11 +140,10 @@ class Lines(Struct, frozen=True):
 
 
 class Told(Struct, frozen=True):
-    """The command has returned: its status and what it said are taken.
+    """A task that takes a command's exit code and output when it returns.
 
-    `asked`: it is `reg query`, which prints an empty line before what it finds (from Vista on; scripts skip two), or
-    `reg compare`.
-    `line` and `text` are those of the command. `says`: what it prints where all is well.
+    `asked`: set for `reg compare`, and for `reg query`, whose output starts with an empty line (from Vista on;
+    scripts skip two). `line` and `text`: the command's. `says`: its output on success.
     """
 
     always: int | None = None
@@ -160,19 +157,19 @@ Task = Text | Run | Next | Restore | Piped | Apart | Each | Count | Lines | Told
 
 
 class Unsure(int):
-    """An exit status that nobody knows; `mark` stands for it in texts."""
+    """An unknown exit code; `mark` is its placeholder in strings."""
 
     mark = ""
 
 
 class Guessed(int):
-    """An exit status that is assumed; `what` says what is assumed."""
+    """An assumed exit code; `what` describes the assumption."""
 
     what = ""
 
 
 class Inner(Machine, Protocol):
-    """A script of another shell, which says at its end what it has written."""
+    """A script of another shell, which returns its output at its end."""
 
     def copy(self) -> Inner: ...
 
@@ -184,12 +181,12 @@ class Inner(Machine, Protocol):
 
 
 class Shell:
-    """A batch file in progress, or what is typed at cmd.exe (`typed`).
+    """The state of a running batch file or interactive cmd.exe session (`typed`).
 
-    `jumps`: how it stood when it last jumped to a line, since it was told something.
-    `untold`: it has asked for its arguments, and changed nothing so far. `reached`: the line of the last command.
-    `current`: the command that is being started, until there is evidence for it. `closing`: the last asks.
-    `guess`: an assumption that the current statement depends on; `guess_kept`: so does all up to the next change.
+    `jumps`: the state at the last jump to each line since the last answer, for detecting infinite loops.
+    `untold`: a pending report that it tested its arguments and has changed nothing. `reached`: the current line.
+    `current`: the command being started, until there is evidence for it. `closing`: the final requests.
+    `guess`: an assumption that the current statement depends on. `guess_kept`: it lasts until the next change.
     """
 
     __slots__ = (
@@ -233,7 +230,7 @@ class Shell:
         typed: bool = False,
         line: int | None = None,
     ) -> None:
-        """`line`: the line of another text on which all of it stands."""
+        """`line`: the line of another script in which this text is embedded."""
         self.surroundings = surroundings
         self.node = surroundings.node
         inputs = surroundings.inputs
@@ -275,7 +272,7 @@ class Shell:
         return other
 
     def follow(self, before: Machine) -> None:
-        """Begin where other lines have ended in the same window: its variables are there, and its folder."""
+        """Inherit the variables and working directory of earlier lines in the same session."""
         assert isinstance(before, Shell)
         self.variables, self.folders = before.variables, before.folders
 
@@ -302,7 +299,7 @@ class Shell:
         )
 
     def end(self, status: int, why: str = "") -> Ask:
-        """The script is over, perhaps in the middle: what it would have changed after that is said first."""
+        """End the script, possibly early. The first change that it does not reach is reported first."""
         from failsim.shells.batch.skipped import next_change  # noqa: PLC0415 - it needs this
 
         reason = stopped(why)
@@ -337,7 +334,7 @@ class Shell:
             self.guess = self.guess or self.status.what
 
     def _unless_guessed(self, why: str) -> str:
-        """A guess may lead a script to its changes, but not past them."""
+        """Mark a skip as unresolved if it rests on an assumption, which must not hide a change."""
         if not self.guess:
             return why
         return Reason(
@@ -382,7 +379,7 @@ class Shell:
         else:
             (self.miss if failed else self.skip)(why, *_left_of(task))
 
-    # --- where it is
+    # --- position and variables ---
 
     @property
     def text(self) -> Text | None:
@@ -396,17 +393,16 @@ class Shell:
         return 1 if text is None else text.at if text.line is None else text.line
 
     def location(self, line: int) -> Location:
-        """Where a line of the text that runs now is."""
         text = self.text
         return Location(line) if text is None else text.location(line)
 
     def label(self, line: int) -> str:
-        """How the writes of a command on this line are called."""
+        """Return the label for the writes of a command on this line."""
         text = self.text
         return f"{'' if text is None else text.prefix}line {line}"
 
     def look(self, name: str) -> str | None:
-        """What a variable holds, whatever its case; None: it is not set."""
+        """Return a variable's value, ignoring case; None if it is unset."""
         folded = name.lower()
         if folded in self.variables:
             return self.variables[folded][1] or None
@@ -428,18 +424,18 @@ class Shell:
         return unknowns.nothing(self._number(unknowns.Doubtful(why, "")))
 
     def set(self, name: str, value: str) -> None:
-        """Set a variable; without a value it is set no more."""
+        """Set a variable; an empty value unsets it."""
         if len(value) > expansion.LONGEST:
             raise expansion.LengthError
         self.variables = {**self.variables, name.lower(): (name, value)}
 
     def expand(self, text: str, letters: Letters) -> str:
-        """A text as its command gets it, when it runs."""
+        """Apply run-time expansion: loop variables and `!x!`."""
         text = expansion.letters(text, dict(letters))
         return expansion.delayed(text, self.look) if self.delayed else text
 
     def unknown(self, why: str, alone: str | None = None, about: str = "") -> str:
-        """A character for something that is not known. `why`: what has it in its text "depends on" this."""
+        """Return a placeholder character for an unknown value. `why` starts with "depends on"."""
         return unknowns.unknown(self._number(unknowns.Doubtful(why, alone, about)))
 
     def _number(self, doubtful: unknowns.Doubtful) -> int:
@@ -448,14 +444,14 @@ class Shell:
         return self.unknowns.index(doubtful)
 
     def unsure(self, mark: str) -> None:
-        """Nobody knows how the last command has ended."""
+        """Make the last command's exit code unknown."""
         self.status = Unsure(0)
         self.status.mark = mark
 
     # --- the stack
 
     def leave(self, text: Text) -> None:
-        """A script has come to its end: its `setlocal` end with it."""
+        """Close the `setlocal` scopes of a script that has ended."""
         while len(self.locals) > text.locals:
             self.end_local()
 
@@ -464,9 +460,9 @@ class Shell:
         (self.variables, self.delayed), self.locals = self.locals[-1], self.locals[:-1]
 
     def unwind(self, why: str, *, shell: bool = False, failed: bool = False, to: int | None = None) -> Text | None:
-        """Take off the stack what belongs to the script that runs, and the script; `shell`: to where it was started.
+        """Pop the stack through the current script's frame, or with `shell` through the current shell's.
 
-        What it has set locally stays until somebody leaves it. `why`: the reason for the commands that are left out.
+        `setlocal` scopes stay open until `leave`. `why`: the reason for the commands that are dropped.
         `failed`: they were meant to run. `to`: the line at which the script continues.
         """
         self.executed()
@@ -486,11 +482,11 @@ class Shell:
         return None
 
     def apart(self) -> Apart:
-        """What another shell that is started now does not change."""
+        """Save the state that a child shell cannot change."""
         return Apart(self.variables, self.locals, self.delayed, self.node, self.answered, self.folders)
 
     def put_back(self, task: Restore | Apart) -> None:
-        """What a redirection, or another shell, has changed is as it was."""
+        """Restore the state saved before a redirection or a child shell."""
         if isinstance(task, Restore):
             self.out, self.errors, self.read = task.out, task.errors, task.read
             return
@@ -499,12 +495,12 @@ class Shell:
         self.go_to(*task.folders)
 
     def go_to(self, *folders: str) -> None:
-        """It is in the last of these folders, and comes back to the others; empty: nobody knows here."""
+        """Set the directory stack. The last entry is the working directory; empty if unknown."""
         self.folders = folders
         self.disks = replace(self.disks, folder=folders[-1])
 
     def start(self, text: str, line: int, *, node: str | None = None, answered: bool | None = None) -> None:
-        """Another cmd.exe runs this text, which stands on this line; on `node`, if one is named."""
+        """Run a text from this line in a child cmd.exe, optionally on another node."""
         prefix, here = "" if self.text is None else self.text.prefix, self.location(line)
         self.stack.append(self.apart())
         started = Text((text,), 0, ("",), len(self.locals), line, prefix, batch=False, shell=True)
@@ -517,14 +513,11 @@ class Shell:
             self.answered = answered
 
     def beside(self, line: int) -> None:
-        """Nobody waits for what is started next. Its number is none that a job of PowerShell has."""
+        """Run the next command as a background job. Its number is negative, unlike a PowerShell job's."""
         self.stack.append(replace(self.apart(), job=-line))
 
     def run_inside(self, other: Any, text: str, line: int, file: str = "", arguments: tuple[str, ...] = ()) -> None:
-        """Another shell, whose `script` stands in that module, runs a text or a file before this one goes on.
-
-        It inherits the variables whose values are known.
-        """
+        """Run a text or file in the shell of module `other`, which inherits the known variables, and wait for it."""
         known = {name: value for name, (_, value) in self.variables.items() if not unknowns.DOUBTFUL.search(value)}
         inputs = Inputs(arguments, "", known, self.surroundings.inputs.harmless)
         around = replace(self.surroundings, node=self.node, inputs=inputs)
@@ -543,10 +536,7 @@ class Shell:
             self.account.open(text.source, text.called_at)
 
     def call_file(self, command: str, line: int, *, comes_back: bool = True) -> bool:
-        """Call another batch file that lies beside this one; whether there is one.
-
-        Without `call` nothing more is read of the script that starts it.
-        """
+        """Call a supplied batch file; return whether it exists. Without `call`, the caller never resumes."""
         words, given = call_words(command)
         path = unknowns.plain(words[0]).strip('"') if words else ""
         for each in [path] if path.lower().endswith((".cmd", ".bat")) else [f"{path}.cmd", f"{path}.bat"]:
@@ -561,7 +551,7 @@ class Shell:
         return False
 
     def _leave_behind(self, started: str) -> None:
-        """Read no more of the script that runs, if it is one, and say what would have come."""
+        """Abandon the current batch file, if any, and report its next change."""
         from failsim.shells.batch.skipped import next_change  # noqa: PLC0415 - it needs this
 
         at = next((at for at in reversed(range(len(self.stack))) if isinstance(self.stack[at], Text)), None)
@@ -582,7 +572,7 @@ class Shell:
         self.stack.append(Each(loop, rounds, letters))
 
     def collect(self, loop: For, letters: Letters, text: str) -> None:
-        """Run the command of `for /f`, and go over what it says."""
+        """Run the command of `for /f`, then loop over its output."""
         self.stack.append(Lines(loop, letters, Restore(self.out, self.errors, self.read), self.status))
         self.texts += ("",)
         self.out = f"text {len(self.texts) - 1}"
@@ -590,7 +580,7 @@ class Shell:
         self.start(text, loop.line)
 
     def take_text(self) -> str:
-        """What the last that was collected came to."""
+        """Pop the innermost captured output."""
         *rest, text = self.texts
         self.texts = tuple(rest)
         return text
@@ -605,7 +595,7 @@ class Shell:
         return None
 
     def write(self, text: str, where: str) -> None:
-        """Add a line, or several, to a file or to what somebody collects."""
+        """Append lines to a file or to captured output."""
         if where.startswith("text "):
             at = int(where[5:])
             self.texts = (*self.texts[:at], f"{self.texts[at]}{text}\n", *self.texts[at + 1 :])
@@ -615,7 +605,7 @@ class Shell:
             raise MemoryError
 
     def keep(self, name: str, text: str, *, adds: bool = False) -> None:
-        """A file has this text from now on; `adds`: besides what it held."""
+        """Write a file, or append to it if `adds`."""
         from failsim.shells.batch.skipped import why  # noqa: PLC0415 - it needs this
 
         held = text_of(self.surroundings.held(name, self.disks, self.node)) if adds else None
@@ -624,7 +614,7 @@ class Shell:
         self.disks = self.disks.having(name, self.node, written)
 
     def content(self, name: str) -> str | None:
-        """What a file holds, as far as that is known: one that the run has written, or one beside the script."""
+        """Return the text of a written or supplied file, a placeholder if unreadable, or None if missing."""
         name = unknowns.plain(name)
         held = self.surroundings.held(name, self.disks, self.node)
         text = text_of(held)
@@ -638,10 +628,10 @@ class Shell:
             return None if held is None else self.unknown(f"depends on {name}, which is not a text file")
         return self.unknown(text.unknown) if text.unknown else text.text
 
-    # --- what it asks for
+    # --- requests ---
 
     def enter(self, command: Command, line: int, always: int | None = None) -> Enter:
-        """Type a command on the node where the script runs now."""
+        """Return a request to run a command on the current node."""
         asked = command.request if isinstance(command.request, QueryKey | CompareKeys) else None
         self.stack.append(Told(always, asked, line, command.text))
         self.executed()
@@ -650,14 +640,14 @@ class Shell:
         return Enter(command, self.label(line), self.node, location=self.location(line))
 
     def pass_over(self, line: int, text: str, why: str, status: int = 0) -> Ask:
-        """A line is not run, and that is said."""
+        """Skip a line and report it."""
         self.status = status
         self.executed()
         return PassOver(line, text.strip(), why, self.location(line))
 
 
 _NAME = re.compile(r"[a-z_][\w.()-]*")
-"""A variable that somebody may have set; `5% or 6%` names none."""
+"""A plausible variable name; `5% or 6%` contains none."""
 
 
 def _left_of(task: Task) -> tuple[Node, ...]:
@@ -704,16 +694,16 @@ def _quoted(argument: str) -> str:
 
 
 def lines_of(text: str) -> tuple[str, ...]:
-    """The lines of a script; ^Z ends it, as in days of old."""
+    """Split a script into lines. Ctrl+Z ends the file."""
     return tuple(text.partition("\x1a")[0].replace("\r\n", "\n").replace("\r", "\n").split("\n"))
 
 
 def file_name(path: str) -> str:
-    """A file by its name alone, in small letters: a procedure's files have names of their own."""
+    """Return the lowercase base name, which identifies a procedure's file."""
     return path.strip('" ').replace("/", "\\").rpartition("\\")[2].lower()
 
 
 def joined_letters(letters: Letters, more: Letters) -> Letters:
-    """The letters of a loop within others; an inner one hides an outer one of the same name."""
+    """Merge the variables of nested loops; inner ones shadow outer ones."""
     new = {name for name, _ in more}
     return (*(pair for pair in letters if pair[0] not in new), *more)

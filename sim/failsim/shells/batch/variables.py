@@ -1,4 +1,4 @@
-"""What cmd.exe finds in variables that a script has not set.
+"""Predefined variables of cmd.exe.
 
 Sources:  learn.microsoft.com windows-commands set; Recognized Environment Variables.
 """
@@ -12,7 +12,7 @@ from failsim.shells.safe_patterns import wildcard
 from failsim.shells.windows_defaults import ENVIRONMENT, FOLDER, OTHERWISE, UNSET, otherwise
 
 KNOWN = {**ENVIRONMENT, "cd": FOLDER, "cmdcmdline": "cmd.exe", "cmdextversion": "2"}
-"""The variables that are the same on every server, in small letters."""
+"""Variables with the same value on every server, by lowercase name."""
 
 _MOMENTS = {
     "date": ("Thu 01/01/2026", "depends on the current date, which is unknown"),
@@ -20,7 +20,7 @@ _MOMENTS = {
     "random": ("4711", "depends on a random number"),
 }
 ASSUMED = {**{name: (value, otherwise(name)) for name, value in OTHERWISE.items()}, **_MOMENTS}
-"""Those that every server has with something else in them: what stands for it here, and what depends on it ends in."""
+"""Variables whose values vary: a stand-in value, and the reason to report for commands that depend on it."""
 
 _SET = re.compile(r'\bset\s+(?:/[ap]\s+)?"?(?P<names>[^&|<>\r\n]*?)\s*[-+*/%^]?=', re.IGNORECASE)
 _ALSO = re.compile(r",\s*(\w+)\s*[-+*/%^]?=")
@@ -28,7 +28,7 @@ _ANYTHING = re.compile(r"%%~?\w|%~?\w*\d|%[^%\s]+%|![^!\s]+!")
 
 
 def is_own(name: str, scripts: tuple[tuple[str, ...], ...]) -> bool:
-    """Whether one of these scripts, by its lines, sets a variable anywhere: before, it is not set (assumed)."""
+    """Return whether any of the scripts sets the variable. If so, it is assumed to be unset before that."""
     return name in UNSET or any(_sets(lines).fullmatch(name) is not None for lines in scripts)
 
 
