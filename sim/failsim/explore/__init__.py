@@ -1,1 +1,1 @@
-"""The explorer: many runs of one scenario, the way back to any of them, and the smallest that still shows it."""
+"""Exploration of a scenario's runs: model checking, sampling, replay, shrinking and repair."""

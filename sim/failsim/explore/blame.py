@@ -1,16 +1,14 @@
-"""Blame: the smallest change of a procedure that would have kept what it lost, found by running it again.
+"""`failsim blame`: counterfactual search for the smallest change that keeps a lost write.
 
-A change is another node, another time, a command before or after, a setting, or several of these. Changes are tried
-from the smallest on, each by a whole run in which all else is as it was; the first that keeps the writes, and costs
-nothing else, is the answer. Where there is none, one that somebody else pays for is, and says who. No rule of thumb
-decides: what is proposed has been run.
+A change is another node, another time, added commands, a setting, or a combination. Changes are tried smallest first,
+each in a full run with everything else fixed. The answer is the first that keeps the writes and breaks nothing, or else
+one that breaks something, with its costs. Every proposal has been run.
 
-Size:    how many things are changed. Of one size: another node first, then another time (the nearest), then commands.
-         A setting, which is another product, comes after what can be done with this one; commands at another time last.
-Times:   between two instants at which something happened the outcome is tried once; the border is then found exactly,
-         by bisection to the microsecond.
-Beyond:  a change is followed through every schedule of the scenario, as `check` explores them. One that holds in all of
-         them is preferred to a smaller one that holds in this run alone, which is told as well.
+Size:    the number of things changed. Within one size: another node, then another time (nearest first), then commands.
+Settings alter the cluster, so they come after those; commands at another time come last.
+Times:   each interval between two events is tried once; bisection then finds the boundary to the microsecond.
+Beyond:  a change is verified in every schedule, as in `check`. One that holds in all is preferred to a smaller one that
+holds only in this run, which is also reported.
 Units:   microseconds of simulated time.
 """
 
@@ -31,16 +29,16 @@ from failsim.judge.advice import GONE
 from failsim.scenario.model import Scenario
 
 AT_MOST = 600
-"""So many runs are made for one write; a change that is not among them is not found."""
+"""The limit on candidate changes for one write."""
 
 SCHEDULES = 1_000
-"""So many schedules a change is followed through, unless the call says otherwise."""
+"""The default limit on schedules in which a change is verified."""
 
 FEW = 50
-"""A border is sought in all schedules where there are no more than that."""
+"""The time boundary is bisected across all schedules if there are at most this many."""
 
 PATIENCE = 12
-"""So many changes that hold in this run are followed through its other schedules, before the smallest is taken."""
+"""After this many changes that hold in this run but are not proven for all schedules, the smallest is taken."""
 
 
 class Cure(msgspec.Struct, frozen=True, kw_only=True):
@@ -90,7 +88,7 @@ def blame_all(
     until: int | None = None,
     schedules: int = SCHEDULES,
 ) -> dict[str, Cure | None]:
-    """By label, the smallest change for each step of which something was lost or stranded, in their order."""
+    """Return the smallest fix for each step with a lost or stranded write, by label and in step order."""
     run = _repeated(scenario, seed, policy, until)
     cases = (Case(run, lost) for lost in run.losses().values() if lost[0].label is not None)
     return {str(case.lost[0].label): _smallest(case, schedules) for case in cases}
@@ -105,9 +103,9 @@ def blame(
     until: int | None = None,
     schedules: int = SCHEDULES,
 ) -> Cure | None:
-    """The smallest change that keeps what the step of that label lost; None where none of those tried does.
+    """Return the smallest change that keeps the lost writes of the labelled step; None if no candidate does.
 
-    Raises KeyError for a label that made no write, ValueError where nothing of it is lost or stranded.
+    Raises KeyError if the label made no write, and ValueError if none of its writes is lost or stranded.
     """
     run = _repeated(scenario, seed, policy, until)
     lost = [write for write in run.verdict.writes[label] if write.fate in GONE]
@@ -125,7 +123,7 @@ def _repeated(scenario: Scenario, seed: int | None, policy: Policy | None, until
 
 
 def _smallest(case: Case, schedules: int) -> Cure | None:
-    """The smallest change that holds in every schedule, or else in this run, or else at somebody's cost."""
+    """Return the smallest change that holds in every schedule, or else in this run, or else with costs."""
     if case.verdict.rules.implicit_deletes.fix(case.lost[0].id):
         return None  # to keep these writes would make a delete permanent that nobody asked for
     here: list[Cure] = []
@@ -149,7 +147,7 @@ def _smallest(case: Case, schedules: int) -> Cure | None:
 
 
 def _cure(case: Case, change: Change, costs: tuple[str, ...], schedules: int) -> Cure:
-    """The change at its nearest time, followed through the schedules, and in words."""
+    """Move the change to its nearest working time, verify it, and describe it."""
     near = change if change.at is None else nearest(case, change, costs)
     verified = case.verified(near, schedules)
     if near != change and not verified.everywhere:

@@ -1,9 +1,9 @@
-"""The check: every schedule of a scenario within its bounds, and what becomes of each labelled write in them.
+"""`failsim check`: explore every schedule within a scenario's bounds, and report the fates of its labelled writes.
 
-Holds:    `complete` only where every run within the bounds goes as one of the schedules that were counted. What was not
-          decided (a limit on their number, a time that no difference constraint tells apart, Ctrl-C) is said in `left`.
-          Every schedule that is shown has been run in the simulated world, with the same history to the byte.
-Bounds:   the windows of the scenario's times, whole; ties; the faults of `may:` at any instant before the end.
+Holds:    `complete` is true only if every run within the bounds is equivalent to a counted schedule. `left` lists what
+          is undecided (the schedule limit, a time that difference constraints cannot express, Ctrl-C). Every reported
+          schedule was rerun in the concrete simulator, with a byte-identical history.
+Bounds:   the full time windows of the scenario; ties; the faults of `may:` at any instant before the end.
 """
 
 from __future__ import annotations
@@ -37,14 +37,14 @@ from failsim.scenario.model import Scenario
 from failsim.simulated.run import begun
 
 ALONE = 500
-"""Schedules that are not worth the start of other processes."""
+"""Up to this many schedules are explored without starting worker processes."""
 
 STATED = ("step/", "may/", "for/", "quorum-slow/")
-"""How the names of those choices begin that a scenario states itself."""
+"""Name prefixes of the choices that a scenario declares itself."""
 
 
-class Enough(Exception):  # noqa: N818 - nothing is wrong
-    """Raised by whoever is told of the progress, to end the search there: why, for the user."""
+class Enough(Exception):  # noqa: N818 - control flow, not an error
+    """Raised by a progress callback to stop the search. The message tells the user why."""
 
 
 class Shown(Struct, frozen=True, kw_only=True):
@@ -177,10 +177,10 @@ def check(
     progress: Progress | None = None,
     news: News | None = None,
 ) -> Check:
-    """Explore every schedule. Ctrl-C ends it early, and so does `Enough`; what is complete by then is told."""
+    """Explore every schedule. After Ctrl-C or `StopSearch`, return the results so far."""
     work = Work(scenario, policy, until, reductions, hopes_for(scenario) if reductions == USUAL else frozenset())
     refuse_pins(work)
-    runs, news = Runs(work), None if news is None else cache(news)  # what is found once more is no news
+    runs, news = Runs(work), None if news is None else cache(news)  # report each outcome only once
     while True:
         part = Part(Tally(), [()])
         try:
@@ -193,7 +193,7 @@ def check(
 def _explored(
     work: Work, runs: Runs, part: Part, at_most: int, jobs: int, progress: Progress | None, news: News | None
 ) -> str | None:
-    """Explore as far as was asked for; what ended it before that."""
+    """Explore up to the limit. Return the reason if the search was stopped before that."""
     try:
         sole = runs.sole()
         if sole is not None:
@@ -212,7 +212,7 @@ def _explored(
 def _shortened(
     work: Work, runs: Runs, part: Part, ended: str | None, progress: Progress | None
 ) -> dict[Outcome, Found]:
-    """What was found, as short as there is time to make it."""
+    """Return the outcomes with their schedules shortened, as far as time allows."""
 
     def working() -> None:
         if progress is not None:
@@ -225,7 +225,7 @@ def _shortened(
 
 
 def _checked(work: Work, runs: Runs, part: Part, at_most: int, ended: str | None, progress: Progress | None) -> Check:
-    """Count, and run the shortest schedule of each outcome again."""
+    """Build the result, rerunning the shortest schedule of each outcome."""
     interrupted = ended == INTERRUPTED
     outcomes = part.tally.found if interrupted else _shortened(work, runs, part, ended, progress)
     found = dict(sorted(outcomes.items(), key=lambda each: each[1].witness.rank))
@@ -233,7 +233,7 @@ def _checked(work: Work, runs: Runs, part: Part, at_most: int, ended: str | None
     accounts = part.tally.accounts
     unfinished, unresolved = left_over(len(part.beyond), part.reasons, at_most, ended), distinct(accounts.unresolved)
     left = (*unfinished, *map(not_run, unresolved))
-    # A script names its writes by their lines as it goes: which there are, only its runs tell.
+    # A script labels its writes by line at run time, so only its runs reveal the labels.
     written = dict.fromkeys(label for come_to in found for label, _, _ in come_to.writes)
     labels = dict.fromkeys(step.label for step in work.scenario.steps if step.label is not None) | written
     if work.scenario.expect.changes is not None:  # every line of a procedure has a label, whether it writes or not
@@ -255,7 +255,7 @@ def _checked(work: Work, runs: Runs, part: Part, at_most: int, ended: str | None
 
 
 class _Counted:
-    """Outcomes, the shortest first, with the tokens of their shortest schedules, made once."""
+    """Outcomes, shortest first, with cached replay tokens for their shortest schedules."""
 
     def __init__(self, work: Work, runs: Runs, found: dict[Outcome, Found]) -> None:
         self.work, self.runs = work, runs
@@ -263,7 +263,7 @@ class _Counted:
         self._tokens: dict[Outcome, str] = {}
 
     def shown(self, aspect: Callable[[Outcome], Iterable[str]]) -> dict[str, Shown]:
-        """In how many schedules each of an outcome's aspects is there, those with the shortest first."""
+        """Count the schedules for each value of an aspect, ordered by shortest schedule."""
         schedules: dict[str, int] = {}
         first: dict[str, Outcome] = {}
         for come_to, found in self.found.items():
@@ -287,7 +287,7 @@ class _Counted:
 
 
 def _writes(counted: _Counted, label: str, *, complete: bool) -> CheckedWrites:
-    """What becomes of one label's writes."""
+    """Summarize the fates and causes of one label's writes."""
 
     def judged(come_to: Outcome) -> list[tuple[tuple[str, ...], tuple[str, ...]]]:
         return [(fates, causes) for each, fates, causes in come_to.writes if each == label]
@@ -300,9 +300,9 @@ def _writes(counted: _Counted, label: str, *, complete: bool) -> CheckedWrites:
 
 
 def refuse_pins(work: Work) -> None:
-    """Raise RunError where the scenario pins a choice that none of its runs offers: it would be proved of nothing.
+    """Raise RunError if the scenario pins a choice that no run offers, which would make the check vacuous.
 
-    What only some of its schedules offer (a latency, a tie) can be pinned as well.
+    A choice that only some schedules offer (a latency, a tie) may be pinned.
     """
     scenario = work.scenario
     for name in scenario.choices:
@@ -320,5 +320,5 @@ def refuse_pins(work: Work) -> None:
 
 
 def _slow(name: str, low: int, high: int) -> int:
-    """Every step as late as possible, and else the quiet option."""
+    """Choose the latest time for every step, and the default for everything else."""
     return high if name.startswith("step/") else low

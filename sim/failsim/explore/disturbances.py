@@ -1,9 +1,9 @@
-"""What usually disturbs a change that nobody has planned for: a failure, a restart, or a colleague.
+"""Typical unplanned disturbances of a procedure: a failure, a restart, or a colleague moving a group.
 
-One at a time, at any time: together they would take longer than anybody waits. Only what the change could touch is
-disturbed. For a fixed list of commands, that is the groups of the resources whose keys it writes, the nodes that own
-them, and the nodes on which it writes. A script decides what to do from what it finds, so one run does not show what it
-could touch: every node is disturbed, and every resource that has a checkpoint or that the script names.
+Each is tried alone, at any time, because combinations would take too long. Only what the procedure could touch is
+disturbed. For a fixed list of commands, that is the groups whose keys it writes, their owner nodes, and the nodes on
+which it writes. A script can branch, so one run does not show what it could touch: every node is disturbed, and every
+resource that has a checkpoint or that the script names.
 """
 
 from __future__ import annotations
@@ -32,13 +32,13 @@ from failsim.syntax.yaml_document import compose
 from failsim.syntax.yaml_writer import write
 
 RESTART = 5 * MINUTE
-"""A node is gone for so long when it restarts, microseconds."""
+"""The downtime of a restarting node, in microseconds."""
 
 
 def disturbed(scenario: Scenario, policy: Policy | None = None) -> Iterator[tuple[str, Scenario]]:
-    """The scenario with each disturbance in place of its own `may:`, and what that is, in words.
+    """Yield (description, scenario) for each disturbance, which replaces the scenario's own `may:`.
 
-    A command may then be rejected as well: whoever types it reads that, and types it again.
+    Rejected commands are then acceptable, because the operator sees the error and retries.
     """
     writes = {
         label: replace(each, fates=tuple(dict.fromkeys((*each.fates, Fate.REJECTED))))
@@ -51,7 +51,7 @@ def disturbed(scenario: Scenario, policy: Policy | None = None) -> Iterator[tupl
 
 
 def _written(text: str, scenario: Scenario) -> Scenario:
-    """The same by way of a text, which makes short tokens. The steps keep their locations in the procedure."""
+    """Rebuild the scenario from YAML text, which gives shorter tokens. The steps keep their original locations."""
     document = compose(text.encode("utf-8", "surrogatepass"), "").data()
     act, expect = scenario.may[0].act, scenario.expect
     if isinstance(act, Do):
@@ -82,7 +82,7 @@ def _acts(scenario: Scenario, policy: Policy | None) -> Iterator[tuple[str, Faul
 
 
 def _touched(scenario: Scenario, told: Told) -> tuple[list[str], list[str]]:
-    """The resources and the nodes that the change could touch, first those that this run of it does."""
+    """Return the resources and nodes that the procedure could touch, starting with those that this run does."""
     plan, monitor = scenario.cluster, told.monitor
     written = [course.event for course in monitor.courses.values()]
     covering = {name for event in written for name, _ in monitor.covering(event)}

@@ -1,10 +1,10 @@
-"""The loss map: where in one or two windows of a scenario a write is kept, and where it is lost, to the microsecond.
+"""Loss maps: the exact times, along one or two windows, at which a write is kept or lost.
 
-Every schedule is a region of choices that the explorer knows exactly; seen along the windows it is a `Piece`, bounded
-in each of them and in how far they are apart. Pieces with the same fates that make one together are joined.
+Each schedule's region is projected onto the windows as a `Piece`, with bounds on each time and on their difference.
+Pieces with the same fates are merged if their union is a piece.
 
-Holds:    every run of the scenario in which the windows are drawn lies in a piece with its fates. Where pieces with
-          different fates overlap, something beside the windows decides.
+Holds:    every run that draws the windows lies in a piece with its fates. Where pieces with different fates overlap,
+          another choice decides the outcome.
 Units:    microseconds.
 """
 
@@ -32,17 +32,17 @@ from failsim.scenario.model import Scenario
 
 Bounds = tuple[int, int]
 Fates = tuple[tuple[str, str], ...]
-"""What became of each label's writes: (label, fate); the fates of several writes stand together as `kept+lost`."""
+"""Pairs of (label, fate). The fates of several writes are joined, as in `kept+lost`."""
 
 
 class MapError(ValueError):
-    """A map that cannot be drawn; one line for the user."""
+    """The map cannot be drawn. The message is one line for the user."""
 
 
 class Piece(Struct, frozen=True):
-    """Part of the plane of two windows: bounds of the first, the second, and of the second less the first.
+    """A convex area of the map: bounds on the first time, the second, and the second minus the first.
 
-    Where there is one window, the second is 0 everywhere.
+    With only one window, the second time is always 0.
     """
 
     first: Bounds
@@ -51,7 +51,7 @@ class Piece(Struct, frozen=True):
 
     @property
     def size(self) -> int:
-        """How many runs there are in it, one for each pair of microseconds."""
+        """The number of runs in it, one for each pair of microseconds."""
         (low, high), (below, above), (least, most) = self.first, self.second, self.apart
         if low > high or below > above or least > most:
             return 0
@@ -61,7 +61,7 @@ class Piece(Struct, frozen=True):
         return sum(self._slice(start, end - 1) for start, end in pairwise(edges))
 
     def _slice(self, start: int, end: int) -> int:
-        """The runs whose first time is in [start, end], between two bends of the outline."""
+        """Count the runs whose first time is in [start, end], between two corners of the outline."""
         one, other = self._height(start), self._height(end)
         return (one + other) * (end - start + 1) // 2
 
@@ -70,7 +70,7 @@ class Piece(Struct, frozen=True):
         return 0 if span is None else span[1] - span[0] + 1
 
     def at(self, first: int) -> Bounds | None:
-        """The second times where the first is this; None: there are none."""
+        """Return the range of the second time for this first time; None if it is empty."""
         low, high = max(self.second[0], first + self.apart[0]), min(self.second[1], first + self.apart[1])
         inside = self.first[0] <= first <= self.first[1] and low <= high
         return (low, high) if inside else None
@@ -81,11 +81,11 @@ class Piece(Struct, frozen=True):
         return span is not None and span[0] <= second <= span[1]
 
     def within(self, other: Piece) -> Piece:
-        """What both have in common; of size 0 where that is nothing."""
+        """Return the intersection, which has size 0 if it is empty."""
         return Piece(_both(self.first, other.first), _both(self.second, other.second), _both(self.apart, other.apart))
 
     def joined(self, other: Piece) -> Piece | None:
-        """Both as one piece; None where they are not one."""
+        """Return the union if it is a single piece, else None."""
         sides = zip((self.first, self.second, self.apart), (other.first, other.second, other.apart), strict=True)
         if any(max(one[0], two[0]) > min(one[1], two[1]) + 1 for one, two in sides):
             return None  # there is a gap between them
@@ -104,7 +104,7 @@ def _around(one: Bounds, other: Bounds) -> Bounds:
 
 
 class Part(Struct, frozen=True):
-    """Where runs have these fates."""
+    """A piece of the map, with the fates of its runs."""
 
     fates: Fates
     piece: Piece
@@ -190,7 +190,7 @@ class LossMap(Struct, frozen=True, kw_only=True):
 
 
 def _divided(bounds: Bounds, parts: int) -> list[Bounds]:
-    """Bounds in so many parts of about the same size, or as many as there are microseconds."""
+    """Split a range into `parts` nearly equal ranges, each at least one microsecond long."""
     low, size = bounds[0], bounds[1] - bounds[0] + 1
     edges = [low + size * part // parts for part in range(parts + 1)]
     return [(start, end - 1) for start, end in pairwise(edges) if start < end]
@@ -209,9 +209,9 @@ def loss_map(
     at_most: int = AT_MOST,
     progress: Progress | None = None,
 ) -> LossMap:
-    """Map what becomes of a scenario's writes along one or two of its windows. Raises MapError.
+    """Map the fates of a scenario's writes along one or two of its windows. Raises MapError.
 
-    Nothing is left out, so that the parts leave no gaps. Ctrl-C ends it early, and what is drawn by then is told.
+    No reduction is used, so the map has no gaps. After Ctrl-C, the partial map is returned.
     """
     names = [open_bounds.named(scenario, window) for window in windows]
     if not 1 <= len(set(names)) == len(names) <= 2:
@@ -246,7 +246,7 @@ def loss_map(
 
 @uncollected()
 def _draw(drawing: _Drawing, search: Search, at_most: int, progress: Progress | None) -> None:
-    """Add so many schedules to the drawing, or all of them."""
+    """Add up to `at_most` schedules to the drawing."""
     for leaf in search:
         come_to = Outcome(failures=(leaf.broken,)) if leaf.broken else outcome(Verdict(leaf.history()))
         drawing.failing |= dict.fromkeys(come_to.failures)
@@ -259,7 +259,7 @@ def _draw(drawing: _Drawing, search: Search, at_most: int, progress: Progress | 
 
 
 def _not_open(scenario: Scenario, name: str, window: str, search: Search) -> str:
-    """Why there is no map along what somebody named."""
+    """Explain why the named window cannot be mapped."""
     if window in open_bounds.told(scenario):
         drawn = (each.name for each in next(iter(search)).region.drawn.values())
         mine = [each for each in drawn if each.startswith(f"{window}/")]
@@ -272,7 +272,7 @@ def _not_open(scenario: Scenario, name: str, window: str, search: Search) -> str
 
 
 def _those(known: Iterable[str], meant: str = "") -> str:
-    """What one could have named, the nearest first."""
+    """Suggest the closest valid name, or list all of them."""
     names = list(dict.fromkeys(known))
     near = get_close_matches(meant, names, n=1)
     if near:
@@ -281,7 +281,7 @@ def _those(known: Iterable[str], meant: str = "") -> str:
 
 
 class _Drawing:
-    """A map while it is drawn: the pieces of each fate, joined as they come."""
+    """A map under construction: the pieces for each fate, merged as they are added."""
 
     def __init__(self, names: Sequence[str]) -> None:
         self.names = names
@@ -295,7 +295,7 @@ class _Drawing:
         self._latest: dict[str, int] = {}
 
     def end_with_runs(self) -> None:
-        """A fault may strike until the run ends: beyond the latest that does, there is nothing to draw."""
+        """Clip each fault's window to the latest time at which it occurs before its run ends."""
         ends = [
             min(high, self._latest.get(name, high)) for name, (_, high) in zip(self.names, self.bounds, strict=False)
         ]
@@ -307,7 +307,7 @@ class _Drawing:
             self.pieces[fates] = [part for piece in pieces if (part := piece.within(seen)).size]
 
     def add(self, leaf: Leaf, fates: Fates) -> None:
-        """One more schedule; one in which a window is not drawn is not on the map."""
+        """Add a schedule. One that does not draw every window is counted but not mapped."""
         region = leaf.region
         self.schedules += 1
         drawn = {each.name: each for each in region.drawn.values()}
@@ -325,7 +325,7 @@ class _Drawing:
             _join(pieces, self._seen(zone, chosen))
 
     def _seen(self, zone: Zone, chosen: Sequence[Drawn]) -> Piece:
-        """A zone, seen along the windows."""
+        """Project a zone onto the windows."""
         starts = [each.since[0] for each in chosen]
         first = _apart(zone, chosen[0].variable, 0, chosen[0].since[1])
         if len(chosen) == 1:
@@ -352,7 +352,7 @@ def _apart(zone: Zone, i: int, j: int, less: int) -> Bounds:
 
 
 def _join(pieces: list[Piece], piece: Piece) -> None:
-    """Add a piece to others of the same fates, joined with whatever it makes one piece with."""
+    """Add a piece to those with the same fates, merging wherever the union is a single piece."""
     while True:
         for number, other in enumerate(pieces):
             joined = piece.joined(other)

@@ -1,7 +1,7 @@
-"""A procedure and the next failover, as one scenario: after both, is every change still there?
+"""A scenario that runs a procedure and then the next failover, to test whether every change survives.
 
-The procedure runs by itself first, to find the node that owns what it changed. That node then loses power, which is
-the failover that saves nothing. A change that survives it also survives a planned move.
+The procedure first runs alone, to find the node that owns what it changed. That node then loses power, which is the
+failover that saves nothing. A change that survives it also survives a planned move.
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ from failsim.scenario.model import Scenario
 
 
 def rehearsal(runbook: Runbook | Scripted) -> Scenario:
-    """The scenario: the procedure, then the failover. It expects that every change survives."""
+    """Return the scenario of the procedure followed by a failover. It expects every change to survive."""
     told = tell(runbook.scenario())
     return runbook.scenario(failing=_host(Verdict(told.history, monitor=told.monitor)))
 
 
 def _host(verdict: Verdict) -> str | None:
-    """Who hosts, in the end, what was written to, or else anything; None where nobody could take over."""
+    """Return the final owner of a written resource, or else of any resource; None if no node could take over."""
     written = [
         span.resource for _, write in verdict.reading.writes.values() for span in verdict.reading.covering(write.key)
     ]

@@ -52,7 +52,7 @@ def other_owners(
     verdict: Verdict | None = None,
     explore: Callable[[Scenario], Check] | None = None,
 ) -> Owners:
-    """What the pass of `scenario` depends on; nothing if it does not pass. `verdict`: its run, if there is one already.
+    """Return the owner conditions of a passing `scenario`; none if it does not pass. `verdict`: its run, if known.
 
     `rehearse`: the procedure's scenario on another cluster. `every`: try all owners, however many there are.
     `explore`: checks every schedule of an owner with which a single run shows no problem.

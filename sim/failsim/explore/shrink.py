@@ -1,11 +1,11 @@
-"""Shrinking: from a run that shows something to the smallest scenario that still does.
+"""Shrinking: reduce a run to the smallest scenario that still shows the same result.
 
-Over everything at once: steps and faults, nodes, groups, resources, checkpoints, registries, times, commands, values,
-timers, and the choices of the schedule. What was drawn is first written out (`explicit`); then whatever a pass of
-`smaller` proposes is taken if it loads, still shows the target, and is smaller by `measure`.
+Steps, faults, cluster layout, registries, times, commands, values, timers and schedule choices are all reduced. The
+run's choices are first written into the scenario (`inline_choices`). A candidate from `shrinker.passes` is then
+accepted if it loads, still shows the target, and is smaller by `size_key`.
 
-Holds:   the same input gives the same output; shrinking that again changes nothing, since no proposal is taken that is
-         not smaller; every step of the result is run, unless the input had steps that were not.
+Holds:   shrinking is deterministic, and idempotent because only smaller candidates are accepted. Every step of the
+result runs, unless the input had steps that did not.
 """
 
 from __future__ import annotations
@@ -54,9 +54,9 @@ class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def shrink(scenario: Scenario, recipe: Recipe, told: Told, *, write_label: str | None = None) -> Shrunk:
-    """The smallest scenario that shows what this run does. Raises ShrinkError.
+    """Return the smallest scenario that shows the same result as this run. Raises ShrinkError.
 
-    `write_label`: the label or id of the write whose fate and cause are kept; by default what `target.chosen` says.
+    `write_label`: the label or id of the write whose fate and cause are preserved; by default `choose_target` decides.
     """
     document, folder = _document(scenario)
     verdict = Verdict(told.history, monitor=told.monitor)
@@ -75,7 +75,7 @@ def shrink(scenario: Scenario, recipe: Recipe, told: Told, *, write_label: str |
 
 
 def measure(document: Document) -> Measure:
-    """How large a scenario is, the weightiest first; no two different documents are equal."""
+    """Return a scenario's size as a sort key, most important part first. Different documents never tie."""
     steps = document["steps"]
     text = write(document)
     cluster = document["cluster"]
@@ -97,7 +97,7 @@ def measure(document: Document) -> Measure:
 
 
 class _Search:
-    """Proposals, tried; what has been tried is not tried again."""
+    """A greedy search over candidates, with cached results."""
 
     def __init__(self, target: Target, folder: Path | None, unfinished: int) -> None:
         self.target = target
@@ -107,7 +107,7 @@ class _Search:
         self._seen: dict[str, Document | None] = {}
 
     def started(self, document: Document, told: Told, step: int | None) -> Document:
-        """The document to begin with: the run written out, or where that is another run, its choices pinned."""
+        """Return the initial document: with the run's choices inlined, or pinned if inlining loses the target."""
         labelled = document if step is None else _labelled(document, step, self.target)
         bare = {key: each for key, each in labelled.items() if key != "choices"}
         written = explicit(bare, told.taken, told.history[-1].at)
@@ -118,7 +118,7 @@ class _Search:
         raise ShrinkError("cannot convert this run to a standalone scenario; use 'failsim replay' to repeat it")
 
     def smallest(self, document: Document) -> Document:
-        """Take every smaller proposal of every pass, until none is left."""
+        """Apply all passes until none finds a smaller document."""
         before = None
         while document is not before:
             before = document
@@ -127,7 +127,7 @@ class _Search:
         return document
 
     def _passed(self, document: Document, propose: Any) -> Document:
-        """One pass: where a proposal is taken, those in the same place are asked for anew."""
+        """Run one pass. After a candidate is accepted, regenerate the candidates and continue at the same index."""
         size, place = measure(document), 0
         proposals = propose(document)
         while place < len(proposals):
@@ -160,7 +160,6 @@ class _Search:
         return bare | pinned({name: each for name, each in told.taken.items() if name in scenario.choices})
 
     def verdict(self, document: Document) -> Verdict:
-        """The run of a document."""
         told = tell(of_document(item_of(document), self.folder))
         return Verdict(told.history, monitor=told.monitor)
 
@@ -169,7 +168,7 @@ def _is_smaller(document: Document, size: Measure) -> bool:
     try:
         return measure(document) < size
     except (KeyError, TypeError, AttributeError, ValueError):
-        return False  # nonsense: the loader would say so
+        return False  # malformed; the loader would reject it
 
 
 def _document(scenario: Scenario) -> tuple[Document, Path | None]:
@@ -186,7 +185,7 @@ def _document(scenario: Scenario) -> tuple[Document, Path | None]:
 
 
 def _as_called(document: Document, recipe: Recipe, scenario: Scenario, target: Target) -> Document:
-    """The document with what the call said instead of it, titled for the target, and expecting only what must fail."""
+    """Return the document with the call's overrides, the target's title, and only the expectations that must fail."""
     called: dict[str, str] = {}
     if recipe.policy is not None:
         called["policy"] = str(recipe.policy)
@@ -206,7 +205,7 @@ def _labelled(document: Document, step: int, target: Target) -> Document:
 
 
 def _told(document: Document, target: Target, verdict: Verdict) -> Document:
-    """The document with its story in front, and what it shows as what it expects."""
+    """Return the document with an explanation at the top, and its result as the expectation."""
     found = {key: each for key, each in document.items() if key not in ("scenario", "expect")}
     story = target.story(verdict)
     about = {"about": " ".join(story)} if story else {}

@@ -1,10 +1,10 @@
-"""A sweep: the runs of seeds 0 to N-1, and what shares of them come to what.
+"""`failsim sweep`: Monte Carlo sampling of seeds 0 to N-1, with the share of each outcome.
 
-Run 17 of a sweep is the run of `--seed 17`, faults of `may:` included, whoever runs it, in whatever order. Run 17 of a
-guided sweep is another one (`failsim.explore.runs.guided`), and always the same as well; its token repeats it.
+Run 17 of a sweep is the run of `--seed 17`, including the faults of `may:`, on any worker and in any order. Run 17 of a
+guided sweep (`failsim.explore.runs.guided`) differs from it but is also deterministic; its token reproduces it.
 
-Holds:   the result is a function of scenario and N alone: not of executor, batches, interruptions and resumptions.
-         The first seed of each outcome is run again here, and must come to the same.
+Holds:   the result depends only on the scenario and N, not on the executor, batches, interruptions or resumptions. The
+first seed of each outcome is rerun locally and must give the same outcome.
 """
 
 from __future__ import annotations
@@ -35,17 +35,17 @@ from failsim.scenario.model import Scenario
 from failsim.simulated.run import quiet_end
 
 BATCH = 5_000
-"""Events of history in a batch: about a fifth of a second's work, so that what is lost or awaited is little."""
+"""History events per batch: about 0.2 s of work, so an interruption loses little and waits are short."""
 
 ALONE = 20_000
-"""Events that are not worth the start of other processes."""
+"""A sweep with fewer events than this starts no worker processes."""
 
 Progress = Callable[[int, int], None]
-"""Told how many of how many seeds have been run."""
+"""A callback that receives the finished and total numbers of seeds."""
 
 
 class SweepError(ValueError):
-    """A sweep that cannot go on: one line for the user."""
+    """The sweep cannot continue. The message is one line for the user."""
 
 
 class Share(msgspec.Struct, frozen=True, kw_only=True):
@@ -151,10 +151,10 @@ def sweep(
     guided: bool = False,
     progress: Progress | None = None,
 ) -> Sweep:
-    """Run seeds 0 to N-1. `jobs`: how many at once, by default as many as there are processors.
+    """Run seeds 0 to N-1. Raises JournalError, SweepError and RunError.
 
-    `executor`: who runs them, by default processes of this machine where that is worth their start. `out`: a folder
-    that keeps what was run, so that the same call goes on there. Raises RecordError, SweepError, and RunError.
+    `jobs`: the number of parallel runs, by default one per processor. `executor`: by default local processes, if the
+    sweep is large enough. `out`: a folder for the journal, from which the same call resumes.
     """
     work = Work(scenario, policy, until, guided)
     first = _first(work)
@@ -190,7 +190,7 @@ def sweep(
 
 
 def _first(work: Work) -> tuple[AnyEvent, ...]:
-    """The history of seed 0, from which the others' size is guessed; none where failsim fails at it."""
+    """Return the history of seed 0, used to estimate the size of a run; empty after an internal error."""
     try:
         return work.told(0).history
     except AssertionError:
@@ -198,7 +198,7 @@ def _first(work: Work) -> tuple[AnyEvent, ...]:
 
 
 def _batches(missing: Sequence[tuple[int, int]], size: int, jobs: int) -> Iterator[tuple[int, int]]:
-    """The seeds dealt out, in smaller batches towards the end: there, who is done waits for who is not."""
+    """Split the seeds into batches that shrink toward the end, so that workers finish at about the same time."""
     left = sum(end - begin for begin, end in missing)
     for begin, end in missing:
         at = begin
@@ -217,9 +217,9 @@ def _chosen(executor: Executor | None, jobs: int, events: int) -> AbstractContex
 def _run(
     work: Work, spans: list[tuple[int, int]], executor: Executor | None, jobs: int, *, lent: bool
 ) -> Iterator[Batch]:
-    """The batches as they are done; only some are handed out ahead, so that a sweep of millions takes no memory.
+    """Yield batches as they finish. Only a few are submitted ahead, which bounds memory use.
 
-    An executor that is lent goes on without us: what it has not begun is taken back.
+    `lent`: the executor belongs to the caller, so batches that it has not started are cancelled on exit.
     """
     if executor is None:
         for begin, end in spans:
@@ -246,7 +246,7 @@ def _run(
 
 
 def _swept(work: Work, seeds: int, batches: list[Batch]) -> Sweep:
-    """Count, and run the first seed of each outcome again."""
+    """Count the outcomes, and rerun the first seed of each."""
     counts: dict[Outcome, int] = {}
     firsts: dict[Outcome, int] = {}
     for batch in batches:
@@ -301,7 +301,7 @@ def _unresolved(work: Work, batches: list[Batch], seeds: int) -> dict[Entry, int
 
 
 class _Counted:
-    """Outcomes with how often and where first they were found; the tokens of those first runs, made once."""
+    """Outcomes with their counts and first seeds, and cached replay tokens for those seeds."""
 
     def __init__(self, work: Work, counts: dict[Outcome, int], firsts: dict[Outcome, int]) -> None:
         self.work = work
@@ -311,7 +311,7 @@ class _Counted:
         self._tokens: dict[int, str] = {}
 
     def shares(self, aspect: Callable[[Outcome], Iterable[str]]) -> dict[str, Share]:
-        """How often each of an outcome's aspects was found, the first found first."""
+        """Return the share of each value of an aspect, in order of first occurrence."""
         count: dict[str, int] = {}
         first: dict[str, Outcome] = {}
         for outcome, runs in self.counts.items():

@@ -1,7 +1,7 @@
-"""What a search takes for granted until a run shows otherwise; it is then begun anew, without that hope.
+"""Optimistic assumptions that shrink the search. If a run violates one, the search restarts without it.
 
-What a script will do cannot be read from its text. But up to the first step that belies a hope, nothing that the hope
-leaves out has a part in any run: so a search that ends without such a step has shown that there is none.
+A script's behavior cannot be predicted from its text. However, the state that an assumption omits affects no run before
+the first violation, so a search that ends without a violation proves the assumption.
 """
 
 from __future__ import annotations
@@ -15,18 +15,19 @@ from failsim.scenario.model import Fault, Scenario
 
 
 class Hope(StrEnum):
-    """`alive`: no process dies or hangs while its resource is online, so that none has to be polled.
+    """An optimistic assumption.
 
-    `listed`: no key gets a checkpoint that it never had, so that it does not count how other resources were when it was
-    written. That is what keeps groups out of each other's states.
+    `alive`: no process dies or hangs while its resource is online, so polling can be skipped.
+    `listed`: no key gets a checkpoint that it never had, so the state of other resources at the time of a write is
+              irrelevant. This keeps the states of different groups independent.
     """
 
     ALIVE = "alive"
     LISTED = "listed"
 
 
-class Belied(Exception):  # noqa: N818 - nothing is wrong
-    """A run does what was hoped that none would."""
+class Belied(Exception):  # noqa: N818 - control flow, not an error
+    """A run violated an optimistic assumption."""
 
     def __init__(self, hope: Hope) -> None:
         super().__init__(hope)
@@ -34,14 +35,14 @@ class Belied(Exception):  # noqa: N818 - nothing is wrong
 
 
 def hopes_for(scenario: Scenario) -> frozenset[Hope]:
-    """Those that are worth a try."""
+    """Return the assumptions that are worth trying for this scenario."""
     acts = (*(step.act for step in scenario.steps), *(may.act for may in scenario.may))
     dies = any(isinstance(act, Fault) and act.kind in DEADLY for act in acts)
     return frozenset({Hope.LISTED} if dies else Hope)
 
 
 def hold(hopes: frozenset[Hope], world: World) -> None:
-    """Raise Belied unless they are still true of this world."""
+    """Raise AssumptionViolated unless all assumptions still hold."""
     if monitor_of(world).lists_more and Hope.LISTED in hopes:
         raise Belied(Hope.LISTED)
     if not world.polled and one_is_dead(world):

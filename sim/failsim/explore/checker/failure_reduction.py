@@ -1,6 +1,6 @@
-"""What may still fail: a process, a resource, a node's power. What only such a failure would ask for is forgotten.
+"""Dead-variable reduction: drop state that only a failure could read, once that failure can no longer happen.
 
-Never:    a guess. What is not known to be harmless may end a process.
+Never:    a guess. A command that is not known to be harmless is assumed to be able to end a process.
 """
 
 from __future__ import annotations
@@ -37,27 +37,27 @@ from failsim.registry import physical
 from failsim.scenario.model import App, Do, Fault, FaultKind, Step
 
 HARMLESS = OnGroup | OnNode | OnCluster | ReadEventLog | ReadProperty | RegistryRequest
-"""What is typed and ends no process behind the cluster's back."""
+"""Requests that cannot end a process without the cluster's knowledge."""
 
 DEADLY = (FaultKind.FAIL, FaultKind.HANG)
 POWER = (FaultKind.CRASH, FaultKind.DISK_LOSS)
 """Faults that end or hang a process, and those that take a node's power."""
 
 BRINGS_VALUES = ImportFile | RestoreKey | CopyKey | CopyValue | CopyItem
-"""What may write any value, also the one that disables a service."""
+"""Requests that may write any value, including the one that disables a service."""
 
 
 def may_find_one_dead(world: World) -> bool:
-    """Whether a poll may ever find a process gone, or silent: only what is not asked of the cluster brings that about.
+    """Return whether a poll could ever find a dead or hung process. Only actions outside the cluster cause that.
 
-    Those of a node that goes are gone with it, and one that dies while it starts is missed then.
+    Processes on a failed node disappear with the node, and a death during startup is detected by the start itself.
     """
     reads = any(each.needs for each in world.plan.resources.values())
     return one_is_dead(world) or reads or any(_may_end_one(step) for step in _left(world))
 
 
 def one_is_dead(world: World) -> bool:
-    """Whether a poll would find a process gone now, or silent."""
+    """Return whether a poll would find a dead or hung process now."""
     for each in world.cluster.resources.values():
         if (each.hung or not each.process) and each.state is State.ONLINE:
             return True
@@ -65,25 +65,22 @@ def one_is_dead(world: World) -> bool:
 
 
 def may_lose_power(world: World) -> frozenset[str | None]:
-    """The nodes that may yet fall back to what they have flushed; nothing but a fault takes the power away."""
+    """Return the nodes that may still revert to their flushed registry. Only a fault cuts the power."""
     acts = (step.act for step in _left(world))
     return frozenset(act.node for act in acts if isinstance(act, Fault) and act.kind in POWER)
 
 
 def forget_flushes(world: World) -> None:
-    """Let no node write its registry to its own disk that will never read it from there. A history lacks that then."""
+    """Stop registry flushes on nodes that will never reload from disk. The history then omits those flushes."""
     at_risk = may_lose_power(world)
     for node, machine in world.machines.items():
         if node not in at_risk:
-            machine.dirty = True  # as if a flush were due: no other one is started
+            machine.dirty = True  # pretend that a flush is pending, so that no other starts
             world.kill(lambda operation: isinstance(operation, Flush), node)
 
 
 def forget_failures(world: World) -> None:
-    """Where no resource can fail any more, let nobody count how often one did, nor wait until that counts no longer.
-
-    Nothing of it is in a history.
-    """
+    """Drop failure counters and their expiry timers if no resource can fail any more. The history is unaffected."""
     lapses = (LetFailureLapse, LetFailoverLapse)
     if not any(isinstance(each.operation, lapses) for each in world.running.values()) or _may_fail(world):
         return
@@ -95,11 +92,11 @@ def forget_failures(world: World) -> None:
     for name, group in cluster.groups.items():
         if group.failovers:
             cluster = state.with_group(cluster, name, failovers=())
-    world.cluster = cluster  # nobody waits for what has changed
+    world.cluster = cluster  # no operation waits on these fields
 
 
 def _left(world: World) -> Iterator[Step]:
-    """The steps that are not over."""
+    """Return the unfinished steps."""
     return (step for index, step in enumerate(world.steps) if index not in world.done)
 
 
@@ -119,7 +116,7 @@ def _is_harmless(request: Request) -> bool:
 
 
 def _may_fail(world: World) -> bool:
-    """Whether a resource may yet fail: its process dies, is silent for too long, or does not start."""
+    """Return whether a resource may still fail: its process dies, times out, or does not start."""
     return (
         may_find_one_dead(world)
         or any(each.hung for each in world.cluster.resources.values())
@@ -149,7 +146,7 @@ def _ends(length: int | Window) -> tuple[int, int]:
 
 
 def _may_be_disabled(world: World) -> bool:
-    """Whether a service may be disabled when it is to start: by its key as it is, an image of it, or a step."""
+    """Return whether the registry, a checkpoint or a remaining step may disable a service before it starts."""
     roots = [machine.registry.root for machine in world.machines.values()]
     lists = [world.database.root, *(copy.root for copy in world.database.copies.values())]
     kept = (database.listed(world.plan, root, name) for root in lists for name in world.plan.resources)

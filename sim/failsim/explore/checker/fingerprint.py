@@ -1,13 +1,13 @@
-"""A run's fingerprint: all that its future and its verdict depend on, its undecided times apart from the rest.
+"""State fingerprints: everything that a run's future and verdict depend on, with symbolic times kept separately.
 
-Two runs with equal fingerprints go on alike wherever their times do, so that a class of runs whose times are all among
-those of another class with the same fingerprint shows nothing new.
+Runs with equal fingerprints and equal times behave identically. A set of runs can therefore be pruned if an earlier set
+with the same fingerprint includes all of its times.
 
-What counts: whatever can be reached from the world, field by field, but for what is named in `NOT_COUNTED`, and why.
-             What is forgotten there would be a mistake; what is counted and does not matter only costs.
-History:     counts as what the judge can still ask of it (`failsim.judge.state_key`). Events and commands have no numbers
-             here, and operations no order of start: which of several goes first at an instant is a choice, and all of
-             its options are explored wherever that could matter.
+Included: every field reachable from the world, except `IGNORED_FIELDS`. Omitting a relevant field is unsound; including
+          an irrelevant one only costs time.
+History:  included as far as the judge can still query it (`failsim.judge.state_key`). Event ids, command ids and the
+          start order of operations are omitted: the order at one instant is a choice, which is explored wherever it
+          could matter.
 """
 
 from __future__ import annotations
@@ -53,15 +53,15 @@ NOT_COUNTED: dict[type, frozenset[str]] = {
         {
             "steps", "_interpreter",  # the same in all runs of a search
             "choices",  # see `of`
-            "ground", "by_operation", "_by_subject", "_everything",  # what clock, disk, machines and running say too
-            "event_log",  # shown, and nothing is decided by it: to a script it is not known
+            "ground", "by_operation", "_by_subject", "_everything",  # redundant with other fields
+            "event_log",  # display only: scripts see it as unknown
             "_started", "_copyable",
             "clock", "running", "saves", "replies", "done", "recorder",  # see `_world`
         }
     ),
     QuorumDisk: frozenset({"_plan", "_done", "files"}),  # the same in all runs of a search; see `_disk`
 }  # fmt: skip
-"""Fields that do not count, or are counted by a method of their own."""
+"""Fields that are omitted, or that a dedicated method handles."""
 
 NUMBERS: dict[type, frozenset[str]] = {
     Asked: frozenset({"command", "replies"}),
@@ -69,22 +69,22 @@ NUMBERS: dict[type, frozenset[str]] = {
     AwaitUpdate: frozenset({"typed"}),
     Purpose: frozenset({"command"}),
 }
-"""Fields that hold the number of a command's event: it counts as which of its step's commands it is."""
+"""Fields that hold a command's event id, which is normalized to its position within its step."""
 
 FORGETFUL = (HearNode, RenewReservation, WatchWitness)
-"""Operations that look anew after each beat: what they were answered before it does not count."""
+"""Operations that reread the state after each beat, so their earlier answers are irrelevant."""
 
 SHORT_SIGHTED = (BringOnline, TakeOffline, MoveGroup, OnlineGroup, TakeGroup)
-"""Operations that look anew after each wait: of a cluster that they have seen before it they only know the plan."""
+"""Operations that reread the cluster after each wait, and use only the plan of an earlier snapshot."""
 
 MEASURED = (StartProcess, StopProcess)
-"""Effects whose length is asked for when they come due; of the others it only counts when that is."""
+"""Effects whose duration is read on completion. For other effects only the due time matters."""
 
 POLLS = frozenset({"looks_alive", "is_alive"})
-"""Timers of beats that count as long as a process may still die unasked; until then none of them comes due."""
+"""Polling timers. They matter only while a process may still die unexpectedly, and none fires before it does."""
 
 TIMES = frozenset({"at", "stamp", "because"})
-"""Fields that do not count: when an event was, and what it followed from."""
+"""Omitted fields: the time and the cause of an event."""
 
 PLAIN = frozenset(
     {
@@ -93,23 +93,23 @@ PLAIN = frozenset(
         *(*FORGETFUL, BringOnline, TakeOffline, Flush, RunStep),
     }
 )
-"""What counts as it is, and holds no time and no number of an event."""
+"""Types that are compared as they are, because they contain no time and no event id."""
 
 COLLECTIONS = frozenset({dict, list, tuple, frozenset})
 
 Bounds = tuple[int, ...]
-"""The largest difference of each pair of undecided times."""
+"""The upper bound on the difference of each pair of symbolic times."""
 
 
 Times = tuple[tuple[int, int], ...]
-"""Each a variable of a zone, and what comes on top."""
+"""Pairs of (zone variable, offset)."""
 
 
 class Fingerprint(msgspec.Struct, frozen=True):
-    """What the runs of a class have in common, their undecided times, and the bounds of these among each other.
+    """The state that a set of runs shares, its symbolic times, and the bounds between those times.
 
-    `key`: its number in this search. Where it is equal, the times are the same ones, one by one. `gist`: the
-    number of all that but flushes which nobody will read.
+    `key`: the state's id in this search; with equal keys, the times correspond one to one. `gist`: the id of the state
+    without the flushes that will never be read.
     """
 
     key: int
@@ -119,7 +119,7 @@ class Fingerprint(msgspec.Struct, frozen=True):
 
 
 class Fingerprints:
-    """Makes fingerprints, and remembers the classes of runs that it was shown."""
+    """The fingerprint builder and the set of visited states."""
 
     def __init__(self, hopes: frozenset[Hope] = frozenset()) -> None:
         self._hopes = hopes
@@ -134,13 +134,13 @@ class Fingerprints:
         self._polled = True
 
     def keep(self, other: Fingerprints) -> None:
-        """Number everything as the other one does, and remember none of its classes."""
+        """Share the ids of `other`, but start with no visited states."""
         vars(self).update({**vars(other), "_seen": {}})
 
     def is_new(self, found: Fingerprint, departures: int) -> bool:
-        """Whether some of these runs are in no class that was shown before; from now on they are.
+        """Return whether no visited state covers these runs, and mark them as visited.
 
-        One that departs more from the quiet run does not count, so that the shortest schedule is not lost.
+        A state reached with more deviations does not count as covering, so the shortest schedule is not lost.
         """
         seen, bounds = self._seen.setdefault(found.key, []), found.bounds
         for short, known in seen:
@@ -150,7 +150,7 @@ class Fingerprints:
         return True
 
     def of(self, run: Run, region: Region) -> Fingerprint:
-        """The fingerprint of the runs of a region that have come this far."""
+        """Return the fingerprint of the region's runs at their current state."""
         world = run.world
         clock = world.clock
         assert isinstance(clock, Clock), f"an explored run has {clock!r}"
@@ -177,7 +177,7 @@ class Fingerprints:
         )
         gist = self._keys.setdefault(key, len(self._keys))
         flushes = tuple([self._running(clock, each) for each in idle])
-        # That a beat lies on its grid may tie the others for good.
+        # A grid constraint can permanently restrict the other times.
         grids = tuple(
             (self._time(each.variable, 0), self._time(each.base, 0), each.interval)
             for each in region.binding({variable for variable, _ in self._times})
@@ -192,7 +192,7 @@ class Fingerprints:
         return len(self._times)
 
     def _walk(self, found: Any) -> object:
-        """What counts of it, as something that can be compared."""
+        """Return the relevant content of a value in comparable form."""
         kind: type = type(found)
         return found if kind in PLAIN else _walk_of(kind)(self, found)
 
@@ -218,7 +218,7 @@ class Fingerprints:
                 walked.append(_walk_of(kind)(self, each) if known is None else known[1])
         return tuple(walked)
 
-    # --- what has numbers or an order that do not count -----------------------------------------------------
+    # --- types whose ids or order must be normalized ---
 
     def _world(self, world: World) -> object:
         left = frozenset([index + 1 for index in range(len(world.steps)) if index not in world.done])
@@ -239,7 +239,7 @@ class Fingerprints:
         )
 
     def _operation(self, running: Running) -> int:
-        """Its number in this search: of equal ones only one runs at a time."""
+        """Return the operation's id in this search. Equal operations never run at the same time."""
         operation = running.operation
         if type(operation) in PLAIN:
             return self._operations.setdefault(operation, len(self._operations))
@@ -253,7 +253,7 @@ class Fingerprints:
         return number
 
     def _running(self, clock: Clock, running: Running) -> object:
-        """An operation, what it remembers, and what it waits for or has come due with."""
+        """Return the key of an operation, its remembered answers, and its pending or completed effect."""
         flight, answers = clock.flights.of(running.number), running.answers
         kind = type(running.operation)
         if kind in SHORT_SIGHTED:
@@ -306,7 +306,7 @@ class Fingerprints:
         return self._object(disk), known[1]
 
     def _machine(self, machine: Machine) -> object:
-        """Its registry, and what is watched and held open there; the numbers of handles do not count."""
+        """Return the key of a machine's registry, watches and open keys, ignoring handle numbers."""
         registry = machine.registry
         handles, watches = registry._handles, registry._watches
         flushed = None if machine.name in self._safe else (machine.flushed.digest, machine.unflushed, machine.dirty)
@@ -331,7 +331,7 @@ class Fingerprints:
         return "sum", tuple((self._time(variable, 0), times) for variable, times in terms.items()), constant
 
     def _struct(self, found: msgspec.Struct) -> object:
-        """Of a frozen one without times in it only a number, which is found again at once."""
+        """Return a struct's key. A frozen struct without times is interned as a cached id."""
         known = self._frozen.get(id(found))
         if known is not None:
             return known[1]
@@ -352,7 +352,7 @@ class Fingerprints:
         return number
 
     def _named(self, number: Any) -> object:
-        """A command's event, or several, as which of which step's commands they are."""
+        """Normalize one or more command event ids to (step, position in the step)."""
         if isinstance(number, tuple):
             return tuple(self._commands.get(each, each) for each in number)
         return self._commands.get(number, number)
@@ -383,7 +383,7 @@ _WALKS: dict[type, Walk] = {
     Machine: Fingerprints._machine,
     QuorumDisk: Fingerprints._disk,
 }
-"""How each kind of thing is walked; everything else is by its fields."""
+"""The walker for each type. Other types are walked field by field."""
 
 
 @cache
@@ -393,7 +393,7 @@ def _walk_of(kind: type) -> Walk:
 
 @cache
 def _counted(kind: type) -> tuple[str, ...]:
-    """The names of the fields that count; those of an object with a `__dict__` are not all here."""
+    """Return the names of the included fields, apart from those in an instance's `__dict__`."""
     if issubclass(kind, msgspec.Struct):
         return tuple(name for name in kind.__struct_fields__ if name not in TIMES)
     left_out = NOT_COUNTED.get(kind, frozenset())
@@ -402,6 +402,6 @@ def _counted(kind: type) -> tuple[str, ...]:
 
 @cache
 def _fields(kind: type, *others: str) -> Callable[[object], tuple[object, ...]]:
-    """What reads those fields, and those that count of the others in an object's `__dict__`."""
+    """Return a getter for the included fields. `others`: the names in the instance's `__dict__`."""
     names = (*_counted(kind), *sorted(set(others).difference(NOT_COUNTED.get(kind, ()))))
     return attrgetter(*names) if len(names) > 1 else lambda found: (getattr(found, *names),) if names else ()

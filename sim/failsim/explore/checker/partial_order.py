@@ -1,13 +1,13 @@
-"""What comes due at one instant: which of it has to be tried first, since an order that nobody can tell apart is none.
+"""Partial-order reduction: decide which orders of simultaneous operations must be explored.
 
-The world says of many things that they may touch the whole cluster. Here it is said of the few that make up nearly all
-ties what they really read and write until they wait again, and of everything else that it touches everything.
+The few operations that cause nearly all ties have a footprint here: what they read and write until their next wait.
+Every other operation is assumed to touch everything.
 
-Holds:    what is left out leads to the same state, and to the same verdict, as what is tried. Be `alone` those that are
-          tried first. Whatever the others do at this instant while none of them has gone on, by themselves or by waking
-          somebody, neither writes what `alone` read or write, nor reads what they write; so it may as well come after.
-Checked:  `tests/explore/test_ties.py` carries both orders out, and compares the states and what the judge keeps.
-Never:    a guess: what is not listed here, a node that stands still and what takes no time are tried in every order.
+Holds:    a skipped order leads to the same state and verdict as an explored one. Let `alone` be the operations tried
+          first. Until one of them runs, nothing that the others do or wake at this instant conflicts with `alone`, so
+          it can equally run afterward.
+Checked:  `tests/explore/test_ties.py` runs both orders, and compares the states and the judge's data.
+Never:    a guess. Unlisted operations, frozen nodes and zero durations are explored in every order.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ STEPS = "steps"
 
 
 class Touched(Struct, frozen=True):
-    """What an operation reads, and what it writes (and may read), until it waits again."""
+    """The state that an operation reads, and that it writes (and may read), until its next wait."""
 
     reads: frozenset[str]
     writes: frozenset[str]
@@ -62,7 +62,7 @@ class Touched(Struct, frozen=True):
 
 
 def to_be_first(world: World, ready: Sequence[Flight]) -> list[int]:
-    """The numbers of those that have to be tried first, the first of them always."""
+    """Return the indexes of the operations that must each be tried first. Index 0 is always included."""
     everything = list(range(len(ready)))
     if any(node.frozen for node in world.cluster.nodes.values()) or not _all_take_time(world):
         return everything
@@ -73,7 +73,7 @@ def to_be_first(world: World, ready: Sequence[Flight]) -> list[int]:
             return everything
         found.append(touched)
     alone = [0]
-    for number in alone:  # it grows meanwhile
+    for number in alone:  # the list grows during the loop
         alone += [each for each in everything if each not in alone and found[each].meets(found[number])]
     others = [touched for number, touched in enumerate(found) if number not in alone]
     if not others or _comes_between(world, [found[number] for number in alone], others):
@@ -82,7 +82,7 @@ def to_be_first(world: World, ready: Sequence[Flight]) -> list[int]:
 
 
 def undisturbed(world: World, ready: Sequence[Flight], taken: int, others: Sequence[int]) -> list[int]:
-    """The numbers of those others that come to the same whether they go on before the one that is taken or after it."""
+    """Return the indexes in `others` whose operations commute with the one that is taken."""
     if not others or any(node.frozen for node in world.cluster.nodes.values()):
         return []
     one, *found = (touches(world, ready[each].running.operation, ready[each].effect) for each in (taken, *others))
@@ -92,7 +92,7 @@ def undisturbed(world: World, ready: Sequence[Flight], taken: int, others: Seque
 
 
 def may_matter(world: World, flight: Flight, ready: Iterable[Flight]) -> bool:
-    """Whether it may make a difference that this one comes due before all that is ready has gone on."""
+    """Return whether it may matter that `flight` completes before all ready operations have run."""
     if any(node.frozen for node in world.cluster.nodes.values()) or not _all_take_time(world):
         return True
     one = touches(world, flight.running.operation, flight.effect)
@@ -108,10 +108,10 @@ def may_matter(world: World, flight: Flight, ready: Iterable[Flight]) -> bool:
 
 
 def _comes_between(world: World, alone: Iterable[Touched], others: Iterable[Touched]) -> bool:
-    """Whether what the others wake at this instant, without those that are to go first, may touch what these touch.
+    """Return whether an operation that `others` wake at this instant, without `alone`, may conflict with `alone`.
 
-    Whoever waits for resources waits until they have settled, and for none to be online: what holds at all holds where
-    all that the others touch is Offline.
+    Waits on resources ask for them to be settled, never to be online. So if a condition can hold at all, it holds when
+    every resource that the others touch is Offline.
     """
     cluster = world.cluster
     for touched in others:
@@ -136,7 +136,7 @@ def _settled(cluster: Cluster, touched: Touched) -> Cluster:
 
 
 def _all_take_time(world: World) -> bool:
-    """Whether processes start and stop at no instant: what they lead to then comes later."""
+    """Return whether starts and stops always take time, so that their consequences come at a later instant."""
     timing = world.plan.timing
     lengths = [timing[name] for name in ("resource_online", "resource_offline", "pending_timeout")]
     stated = [name for name, each in world.plan.resources.items() if "PendingTimeout" in each.properties]
@@ -150,7 +150,7 @@ def _takes_time(length: Span) -> bool:
 
 
 def touches(world: World, operation: Operation, effect: Any) -> Touched | None:
-    """What the operation touches when it goes on after this effect; None: perhaps everything."""
+    """Return the operation's footprint when it resumes after this effect; None if it may touch anything."""
     cluster = world.cluster
     match operation:
         case BringOnline(resource=name) | TakeOffline(resource=name) if name not in cluster.resources:
@@ -163,7 +163,7 @@ def touches(world: World, operation: Operation, effect: Any) -> Touched | None:
             if cluster.losses or cluster.plan.reports_networks or cluster.outcasts(node):
                 return None
             most = max(REPORTED, cluster.plan.timing.counts["heartbeats_missed"])
-            # However many beats have passed together: the most that can have been counted.
+            # Several beats may pass at once, so assume the highest possible count.
             now = counted(missed, cluster.silent(node), most, most)
             if any(may_regroup(cluster, listener, node, now) for listener in cluster.listeners(node)):
                 return None
@@ -171,7 +171,7 @@ def touches(world: World, operation: Operation, effect: Any) -> Touched | None:
         case LetFailureLapse(resource=name):
             return Touched(frozenset(), frozenset({f"failures of {name}"}))
         case Flush(node=node):
-            # Whoever writes a registry when it goes on also reads an image, or is not listed here.
+            # Any listed operation that writes a registry also reads a checkpoint image.
             return Touched(frozenset({DISK}), frozenset({f"flushed registry of {node}"}))
         case RunStep(index=index) if isinstance(effect, AwaitUntil):
             return _command_ended(world, index)
@@ -183,7 +183,7 @@ def touches(world: World, operation: Operation, effect: Any) -> Touched | None:
 
 
 def _command_ended(world: World, index: int) -> Touched | None:
-    """The step's last command says how all is, and the next step begins to wait, unless it follows at once."""
+    """Return the footprint of a step's end: it reads the cluster state, and the next step starts a nonzero wait."""
     act = world.steps[index].act
     if not isinstance(act, Do) or len(act.commands) > 1:
         return None
@@ -194,7 +194,7 @@ def _command_ended(world: World, index: int) -> Touched | None:
 
 
 def _brought_online(world: World, name: str, effect: Any) -> Touched | None:
-    """Started, it is online, and polled from now on. Else it brings what it needs, restores its keys, and starts."""
+    """Return the footprint of going online after the start, or else of starting dependencies and restoring keys."""
     cluster = world.cluster
     if isinstance(effect, StartProcess):
         seen = cluster.resources[name]
@@ -203,12 +203,12 @@ def _brought_online(world: World, name: str, effect: Any) -> Touched | None:
         return None
     needs = cluster.all_dependencies(name)
     if not all(cluster.resources[need].wanted for need in needs):
-        return None  # whether it brings them along is a choice
+        return None  # whether it starts its dependencies is a choice
     return _touched({name, *needs, *_on_disk(world, (name, *needs))})
 
 
 def _taken_offline(world: World, name: str, effect: Any) -> Touched | None:
-    """Stopped, it saves its keys and is offline. Else it takes offline what depends on it, and stops."""
+    """Return the footprint of saving keys after the stop, or else of stopping the dependents and the resource."""
     cluster = world.cluster
     dependents = cluster.all_dependents(name)
     if isinstance(effect, StopProcess):

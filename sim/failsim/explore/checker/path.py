@@ -1,9 +1,9 @@
-"""One path of the explorer: the runs that went one way wherever it mattered, and the ways that they did not go.
+"""One path of symbolic execution: the runs that take the same branch at every fork.
 
-A `Path` is asked at every fork; it follows its script as far as that goes, then takes the first way there is and keeps
-the others (`open`). What its runs have in common is its `Region`.
+A `SymbolicPath` decides each fork. It follows its script, and after that takes the first feasible branch and records
+the others in `open`. Its `Region` describes its runs.
 
-Holds:    the ways of a fork exclude each other and leave nothing out, so regions of different paths share no run.
+Holds:    the branches of a fork are disjoint and exhaustive, so the regions of different paths share no run.
 Units:    microseconds.
 """
 
@@ -18,7 +18,7 @@ from failsim.explore.checker.region import Drawn, Grid, Region
 from failsim.explore.checker.symbolic_time import Instant, Moment, NotExact, instant
 
 Asleep = frozenset[tuple[int, int]]
-"""Operations by their numbers and how often they were answered."""
+"""Operations, each as (number, count of answers received)."""
 
 if TYPE_CHECKING:
     from failsim.driver.core.world import World
@@ -27,20 +27,18 @@ Constraint = tuple[int, int, int]
 """(i, j, most): `x[i] - x[j] <= most`."""
 
 
-class Known(Exception):  # noqa: N818 - nothing is wrong
-    """Whatever the path may do next, another one does."""
+class Known(Exception):  # noqa: N818 - control flow, not an error
+    """Other paths cover every continuation of this one."""
 
 
 class Path:
-    """A region that is being told apart from its neighbours.
+    """The path that is being explored, and its region.
 
-    `made`: which way it went at each fork since the last mark, in order; `open`: the ways that it did not go, in the
-    same form. `forks`: how many since it was taken up. `now`: the present instant, `world`: where all this happens.
-
-    `borders`: an instant at which two things come due by chance has no way of its own; it counts as the border of the
-    one order, and of the other. `asleep`: what is due and need not be next, since another path took it first and what
-    has gone on since does not mind; None where nobody keeps that. `forking`, `worth`: whom `before_fork` tells, and
-    whom `after_fork` asks.
+    `made`: the branch taken at each fork since the last mark. `open`: the branches not taken, in the same form.
+    `forks`: the number of forks since the path was resumed. `borders`: a coincidental tie gets no branch of its own,
+    and counts as the boundary of both orders. `asleep`: the sleep set, i.e. due operations that another path ran first
+    and that nothing since conflicts with; None if unused. `forking`, `worth`: callbacks of `before_fork` and
+    `after_fork`.
     """
 
     __slots__ = ("_pending", "asleep", "borders", "forking", "forks", "made", "now", "open", "region", "world", "worth")
@@ -54,7 +52,7 @@ class Path:
         self.follow(Region(), 0, ())
 
     def follow(self, region: Region, now: int | Moment, script: Sequence[int]) -> None:
-        """Go on from there; the next forks are decided."""
+        """Resume from this region and time. `script` decides the next forks."""
         self.region = region
         self.now = now
         self._pending = list(reversed(script))
@@ -62,7 +60,7 @@ class Path:
         self.mark()
 
     def mark(self) -> None:
-        """Ways are told from here on."""
+        """Start recording branches from here."""
         self.made: list[int] = []
         self.open: list[tuple[int, ...]] = []
 
@@ -72,19 +70,19 @@ class Path:
         return bool(self._pending)
 
     def before_fork(self) -> None:
-        """The path is about to fork, and no operation is in the middle of anything: the run could be taken up here."""
+        """Signal a coming fork at which no operation is in mid-step, so the run can be resumed from here."""
         if self.forking is not None and not self._pending:
             self.forking()
 
     def after_fork(self) -> None:
-        """Raise Known unless it is worth while to go on the way that was taken."""
+        """Raise PathPruned unless the chosen branch is worth continuing."""
         if self.worth is not None and not self.worth():
             raise Known
 
     def decide(self, ways: Sequence[Sequence[Constraint]], possible: Sequence[int] = ()) -> int:
-        """Which of some ways, that exclude each other and leave nothing out, the path goes: its number.
+        """Choose one of several disjoint, exhaustive branches, and return its index.
 
-        `possible`: those that a run of the region goes, if that is not all of them.
+        `possible`: the branches that are feasible in the region, if not all are.
         """
         possible = possible or range(len(ways))
         taken = possible[0]
@@ -101,16 +99,16 @@ class Path:
         return taken
 
     def may(self, one: Instant, other: Instant, more: int = 0) -> bool:
-        """Whether in a run of the region the one instant is the other, and so much more, at the latest."""
+        """Return whether `one <= other + more` in some run of the region."""
         return self.region.zone.rows[other[0]][one[0]] + other[1] + more >= one[1]
 
     # --- beats --------------------------------------------------------------------------------------------
 
     def multiple(self, i: int, j: int, constant: int, interval: int) -> int | Moment:
-        """The largest multiple of `interval` that is not above `x[i] - x[j] + constant`.
+        """Return the largest multiple of `interval` that is not above `x[i] - x[j] + constant`.
 
-        Where several are possible, which one it is stays open: an instant on a grid. With borders it is one
-        in any case, so that runs which have come to different beats can be joined.
+        If several are possible, the result is a symbolic time on a grid. With `borders` it always is, so that runs at
+        different beats can be merged.
         """
         region = self.region
         zone = region.zone
@@ -136,7 +134,7 @@ class Path:
     # --- drawn lengths ------------------------------------------------------------------------------------
 
     def draw(self, name: str, low: int, high: int) -> Moment:
-        """A length anywhere in [low, high]; the wait for it is taken to begin now."""
+        """Return a symbolic duration in [low, high], whose wait is assumed to start now."""
         region = self.region
         variable = region.zone.add()
         region.drawn[variable] = Drawn(name, variable, low, high, self._start(variable, low, high))
@@ -154,11 +152,11 @@ class Path:
         return start, later
 
     def here(self) -> tuple[int, int]:
-        """The present instant, as a variable and what comes on top."""
+        """Return the current time as (variable, offset)."""
         return instant(self.now)
 
     def ends(self, length: int | Moment) -> int | Moment:
-        """When a wait of that length that begins now is over."""
+        """Return the end time of a wait of this length that starts now."""
         if isinstance(length, Moment):
             for symbol, times in length.terms.items():
                 if symbol < 0 and times == 1:
@@ -167,7 +165,7 @@ class Path:
         return end if isinstance(end, int) else Moment(self, *end.resolved())
 
     def _begin(self, variable: int) -> None:
-        """The wait for a drawn length begins; if it had to queue, only now."""
+        """Start the wait for a symbolic duration. If it was queued, move its start to now."""
         region = self.region
         zone, drawn = region.zone, region.drawn[variable]
         if drawn.begun:

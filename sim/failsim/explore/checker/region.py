@@ -1,8 +1,6 @@
-"""A region: what all runs of one path of the explorer have in common.
+"""Regions: the set of runs on one path, as a zone of symbolic times plus the discrete choices.
 
-That is the zone of their undecided times, what each drawn length is in it, and which way each other choice went.
-
-Holds:    a region has at least one run in it; `choices` of a solution repeats that run in the simulated world.
+Holds:    a region contains at least one run; `choices` of a solution reproduces that run in the simulator.
 Units:    microseconds.
 """
 
@@ -17,10 +15,10 @@ from failsim.explore.checker.zone import NEAR, Zone
 
 
 class Drawn(Struct, frozen=True):
-    """A length that was drawn from [low, high] under a name, as the instant at which a wait of that length ends.
+    """A named duration in [low, high], represented by the time at which its wait ends.
 
-    `variable` is that instant; the wait began at `since`: a variable, and a number to add to it. Until it has `begun`
-    it is taken to begin when the length was drawn.
+    `variable`: that end time. `since`: the start, as (variable, offset). Until `begun`, the wait is assumed to start
+    when the duration was drawn.
     """
 
     name: str
@@ -37,9 +35,9 @@ class Drawn(Struct, frozen=True):
 
 
 class Grid(Struct, frozen=True):
-    """A beat among many: the last multiple of `interval` after `base` that is not beyond `x[of] + later`.
+    """One beat of a periodic timer: the last multiple of `interval` after `base` that is at most `x[of] + later`.
 
-    `variable` is the instant of that beat; that it lies on the grid is no difference constraint and kept beside them.
+    `variable` is its time. Lying on a grid is not a difference constraint, so it is stored outside the zone.
     """
 
     variable: int
@@ -55,7 +53,7 @@ class Grid(Struct, frozen=True):
 
 
 class Region:
-    """The runs of a path: their undecided times, and what else was chosen in them."""
+    """The runs of a path: their symbolic times and their other choices."""
 
     __slots__ = ("drawn", "grids", "picks", "zone")
 
@@ -72,7 +70,7 @@ class Region:
         return other
 
     def loosened(self, times: Sequence[tuple[int, int]], bounds: Sequence[int]) -> Region:
-        """A region in which only these bounds are known, and the grids of beats that are among these times."""
+        """Return a region with only these bounds, and only the grids of beats among these times."""
         other = Region.__new__(Region)
         other.zone, other.drawn, other.picks = self.zone.loosened(times, bounds), dict(self.drawn), dict(self.picks)
         known = {variable for variable, _ in times}
@@ -85,18 +83,17 @@ class Region:
         return bool(self.grids) and (not self.tighten() or self._on_grid() is None)
 
     def tighten(self) -> bool:
-        """Round the bounds of beats to what their grids allow; False where that leaves nothing.
+        """Round the bounds of beats to their grids. Return False if no run remains.
 
-        No run is lost: a beat is a multiple of its interval after its base, and two beats whose bases are a known time
-        apart are that and a multiple of the greatest common divisor of their intervals apart.
+        No run is lost: a beat is a multiple of its interval after its base. Two beats whose bases differ by a known
+        time differ by that time plus a multiple of the greatest common divisor of their intervals.
         """
         return not self.grids or _tightened(self.zone, list(self.grids.values()))
 
     def binding(self, asked: set[int]) -> list[Grid]:
-        """The beats whose grids still say something of the variables that are asked for, or are such variables.
+        """Return the grids that constrain the variables in `asked`, or belong to one of them.
 
-        The others are there wherever the variables that are left leave room for a beat off the grid: then nobody has to
-        know where they were.
+        A grid can be dropped if its beat fits on it for all values of the remaining variables.
         """
         left = dict(self.grids)
         for each in tuple(left.values()):
@@ -109,10 +106,10 @@ class Region:
         return list(left.values())
 
     def _has_room(self, beat: Grid, others: set[int]) -> bool:
-        """Whether the beat finds a place on its grid for all values that the others have in the zone.
+        """Return whether the beat fits on its grid for all values that `others` have in the zone.
 
-        It lies above some bounds and below others. Those that its base gives lie on the grid, so that the beat can be
-        there; between two others there has to be an interval.
+        Bounds that come from its base lie on the grid, so the beat can sit on them. Any other pair of lower and upper
+        bounds must leave a whole interval.
         """
         rows, variable, base, interval = self.zone.rows, beat.variable, beat.base, beat.interval
         if rows[variable][base] % interval or rows[base][variable] % interval:
@@ -123,7 +120,7 @@ class Region:
 
     @property
     def departures(self) -> int:
-        """In how many things its runs depart from the quiet one, at least."""
+        """The minimum number of deviations of its runs from the default run."""
         zone = self.zone
         late = (
             each.name
@@ -133,7 +130,7 @@ class Region:
         return things((*self.picks, *late))
 
     def choices(self, times: Sequence[int]) -> dict[str, int]:
-        """What its run with these times chose, as far as it was not the first option: enough to repeat it."""
+        """Return the non-default choices that reproduce the run with these times."""
         lengths = {each.name: (each.length(times), each.low) for each in self.drawn.values()}
         return {**self.picks, **{name: length for name, (length, low) in lengths.items() if length != low}}
 
@@ -149,7 +146,7 @@ class Region:
         return found if self.zone.holds(found) else None
 
     def _reckon(self, variable: int, choices: Mapping[str, int], times: dict[int, int]) -> None:
-        """Add the variable's value to the times, after those on which it rests."""
+        """Add the variable's value to `times`, after the variables that it depends on."""
         if variable in times:
             return
         grid = self.grids.get(variable)
@@ -164,13 +161,13 @@ class Region:
             times[variable] = times[start] + later + choices.get(drawn.name, drawn.low)
 
     def earliest(self) -> list[int]:
-        """The times of a run: the earliest there are, where beats leave them."""
+        """Return the times of the earliest run that the grids allow."""
         zone = self._on_grid()
         assert zone is not None, "no run of the region has its beats on their grids"
         return zone.lowest()
 
     def roundest(self) -> list[int]:
-        """The times of a run whose lengths are quiet wherever they can be, and else round, the first ones first."""
+        """Return the times of a run with default durations where possible, else round ones; earlier draws first."""
         zone, grids = self.zone.copy(), list(self.grids.values())
         for quiet in (True, False):
             for each in self.drawn.values():
@@ -187,7 +184,7 @@ class Region:
         return placed.lowest()
 
     def midmost(self) -> list[int]:
-        """The times of a run that is far from the borders of the region, where those of beats leave it."""
+        """Return the times of a run as far from the region's boundaries as the grids allow."""
         zone, grids = self.zone.copy(), list(self.grids.values())
         for variable in self.drawn:
             trial = zone.copy()
@@ -197,7 +194,7 @@ class Region:
         return next(_placed(zone, grids)).lowest()
 
     def placings(self) -> Iterator[Zone]:
-        """The zone with its beats where they can be: once for each way to place them on their grids."""
+        """Yield a zone for each way to place the beats on their grids."""
         return _placed(self.zone, list(self.grids.values()))
 
     def _on_grid(self) -> Zone | None:
@@ -209,12 +206,12 @@ class Region:
 
 
 def things(names: Iterable[str]) -> int:
-    """In how many things a run departs that makes these choices: a fault and its time are one."""
+    """Count the deviations among these choices. A fault and its time count as one."""
     return sum("/at/" not in name for name in names)
 
 
 def _tightened(zone: Zone, grids: Sequence[Grid]) -> bool:
-    """Round the zone's bounds of beats to what their grids allow; False where that leaves nothing."""
+    """Round the zone's bounds of beats to their grids. Return False if no solution remains."""
     rounded = True
     while rounded:
         rounded = False
@@ -246,17 +243,17 @@ def _placed(zone: Zone, grids: list[Grid]) -> Iterator[Zone]:
     for passed in range(-(-low // interval) * interval, high + 1, interval):
         trial = zone.copy()
         trial.fix(first.variable, first.base, passed)
-        # Where a place leaves none for another beat, that shows here, not after all of theirs were tried.
+        # Prune early if this position leaves none for another beat.
         if _tightened(trial, others):
             yield from _placed(trial, others)
 
 
 ROUND = (60_000_000, 10_000_000, 1_000_000, 500_000, 100_000, 10_000, 1_000, 100, 10, 1)
-"""Steps between times that people like, in microseconds."""
+"""Granularities of round times, in microseconds."""
 
 
 def _roundest(low: int, high: int, quiet: int) -> int:
-    """The quiet number if it is in [low, high], else the lowest of the roundest ones."""
+    """Return the default value `quiet` if it is in [low, high], else the lowest of the roundest values."""
     if low == quiet:
         return low
     return next(found for step in ROUND if (found := -(-low // step) * step) <= high)

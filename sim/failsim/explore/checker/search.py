@@ -1,13 +1,13 @@
-"""The search: every path of a scenario, one run of each, and the region of choices in which all its runs go alike.
+"""Symbolic search: enumerate the paths of a scenario, each with the region of runs that behave alike.
 
-Where there are too many, `failsim.explore.checker.state_merging` says what they all can come to, and this one what leads there.
+If there are too many paths, `state_merging` computes the possible outcomes, and this search finds schedules for them.
 
-A path is taken a step of the world at a time. Where it forks between two operations the run is copied, so that the
-other ways can be taken later from there; where it forks within one, they are taken from the copy before it. The
-ways that depart least from the first are taken first.
+A path advances one simulator step at a time. At a fork between operations, the run is copied so that the other branches
+can resume there. A fork inside an operation resumes from the previous copy. Branches with the fewest deviations go
+first.
 
-Holds:    the regions of all leaves share no run, and together with what is left open they are all runs there are; with
-          reductions, all outcomes there are.
+Holds:    the regions of the leaves are disjoint. With the open branches they cover all runs, or with reductions, all
+          outcomes.
 """
 
 from __future__ import annotations
@@ -44,12 +44,12 @@ from failsim.simulated.ground import SimulatedGround
 
 
 class Reduction(StrEnum):
-    """What the search leaves out because it can show nothing new.
+    """A state-space reduction.
 
-    `symmetry`: the faults of one entry of `may:` are alike, and one after the end of the run is none. `states`: a class
-    of runs that has come to where another one was, with the same fingerprint, at no other times. `ties`: an order of
-    what comes due at one instant that nobody can tell apart (`failsim.explore.checker.partial_order`). `joined`: what leads to nothing
-    that no schedule has shown, once `failsim.explore.checker.state_merging` has told what there is.
+    `symmetry`: the faults of one `may:` entry are interchangeable, and a fault after the end of the run is no fault.
+    `states`: prune runs whose fingerprint and times were already visited.
+    `ties`: skip equivalent orders of simultaneous operations (`partial_order`).
+    `joined`: prune branches that lead to no new outcome, according to `state_merging`.
     """
 
     JOINED = "joined"
@@ -66,26 +66,26 @@ HISTORIES = frozenset({Reduction.SYMMETRY})
 """Every history to its end, for comparison."""
 
 TIED = 3
-"""Where at most so many things are still to come at one instant, states are compared after it: few orders are left."""
+"""With at most this many operations left at an instant, states are compared only after it: few orders remain."""
 
 FEW_STEPS = 3
-"""To take so many steps of a scenario costs less than to find out that another path has."""
+"""Running this many scenario steps is cheaper than checking whether another path has run them."""
 
 AT_MOST = 100_000
-"""So many schedules are explored unless the call says otherwise."""
+"""The default limit on explored schedules."""
 
 Progress = Callable[[int, int], None]
-"""Told how many schedules are done, and how many ways are known that are not."""
+"""A callback that receives the numbers of finished schedules and of open branches."""
 
 TIMES = ("at", "stamp")
 """The fields of events that are times."""
 
 
 class Leaf(Struct):
-    """A path that has come to its end: the region of its runs, and their events with undecided times.
+    """A finished path: its region, and its events with symbolic times.
 
-    `broken`: the rule of failsim's own that these runs broke, and no events. `missed`: the times of faults that lie
-    after the end of these runs. `monitor` has judged them.
+    `broken`: the internal assertion that failed, in which case there are no events. `missed`: the fault times that lie
+              after the end of these runs. `monitor`: the monitor that judged them.
     """
 
     region: Region
@@ -95,10 +95,10 @@ class Leaf(Struct):
     monitor: Monitor | None = None
 
     def outcome(self) -> Outcome:
-        """What all its runs come to."""
+        """Return the outcome that all of its runs share."""
         if self.monitor is None:
             return Outcome(failures=(f"{BUG}: {self.broken}",))
-        if len(unordered(self.monitor, 0)) > 1:  # they are told in the order of their times
+        if len(unordered(self.monitor, 0)) > 1:  # they are reported in time order
             return outcome(Verdict(self.history(self.region.roundest())))
         return outcome(Verdict(self.events, monitor=self.monitor))
 
@@ -108,7 +108,7 @@ class Leaf(Struct):
         return tuple(self._decided(event, times) for event in self.events)
 
     def _decided(self, event: AnyEvent, times: list[int]) -> AnyEvent:
-        """The event, where its times are these."""
+        """Return the event with these concrete times."""
         for name in TIMES:
             if isinstance(field := getattr(event, name, None), Moment):
                 event = msgspec.structs.replace(event, **{name: field.within(self.region, times)})
@@ -120,9 +120,9 @@ class Leaf(Struct):
 
 
 class Mark(Struct):
-    """Where a path can be taken up again (None: before time starts), with its region there.
+    """A snapshot from which a path can resume. `run` is None before time starts.
 
-    `before`: the forks up to there. `asleep`: see `Path`. `state`: the last one before it that was compared.
+    `before`: the forks up to here. `asleep`: see `SymbolicPath`. `state`: the last fingerprint that was compared.
     """
 
     run: Run | None
@@ -133,10 +133,7 @@ class Mark(Struct):
 
 
 class Open(Struct):
-    """A way not taken yet: where to take it up, and the forks from there on.
-
-    `departures`: in how many forks it does not go the first way.
-    """
+    """An unexplored branch: where to resume, the forks from there, and its number of non-first branches."""
 
     mark: Mark
     script: tuple[int, ...] = ()
@@ -144,12 +141,12 @@ class Open(Struct):
 
 
 class Search:
-    """All paths of a scenario. Iterates over the leaves; what could not be decided is in `reasons`, once each.
+    """An iterable over the leaves of all paths. `reasons` counts why paths could not be decided.
 
-    `only`: see `OpenChoices`. `borders`: see `Path`; then regions share runs, and one on a border may go another way
-    than its region says. `hopes`: with any, it may raise `Belied`.
-    `worth`: whether to go on from a state, by its fingerprint and the fewest departures of a schedule that does; None:
-    from all. `deep`: whether the ways that were found last are taken first, not those that depart least.
+    `only`: see `SymbolicChoices`. `borders`: see `SymbolicPath`; regions then overlap, and a run on a boundary may
+    behave differently from its region. `hopes`: if there are any, the search may raise `AssumptionViolated`.
+    `worth`: decides from a fingerprint and the fewest deviations whether to continue; None means always. `deep`: search
+    depth-first instead of by fewest deviations.
     """
 
     def __init__(
@@ -181,23 +178,23 @@ class Search:
 
     @property
     def left(self) -> int:
-        """How many ways are known that have not been taken."""
+        """The number of open branches."""
         return len(self._open)
 
     @property
     def beyond(self) -> list[tuple[int, ...]]:
-        """Those ways, as what is to be decided at each fork from the start, the next to be taken first."""
+        """The open branches in search order, each as its fork decisions from the start."""
         return [(*way.mark.before, *way.script) for _, _, way in sorted(self._open, key=lambda each: each[:2])]
 
     def leave(self) -> None:
-        """Take no more ways: what they lead to is known."""
+        """Drop the open branches, because their outcomes are known."""
         self._open.clear()
 
     def __iter__(self) -> Iterator[Leaf]:
         return (leaf for leaf in self.ways() if leaf is not None)
 
     def ways(self) -> Iterator[Leaf | None]:
-        """Take every way: its leaf, or None where it came to nothing new."""
+        """Explore every branch, and yield its leaf, or None if it found nothing new."""
         while self._open:
             _, _, way = heapq.heappop(self._open)
             if not self._is_worth(way.mark.state, way.mark.region):
@@ -219,7 +216,7 @@ class Search:
         heapq.heappush(self._open, (-1 if self.deep else way.departures, -self._count, way))
 
     def _follow(self, way: Open) -> Leaf | None:
-        """Take a way to its end, noting the others on it."""
+        """Run a branch to its end, queuing the alternatives on the way."""
         path, mark = self.path, way.mark
         path.follow(mark.region.copy(), 0 if mark.run is None else mark.run.world.now, way.script)
         path.asleep, self._state = mark.asleep, mark.state
@@ -246,10 +243,10 @@ class Search:
         return self._ended(run) if ends and not path.region.is_empty else None
 
     def _comes_to_its_end(self, run: Run) -> bool:
-        """Take the path step by step, as long as it leads to what no other one does."""
+        """Step through the path. Return False if it is pruned before its end."""
         path, world = self.path, run.world
         forks, done = 0, len(world.done)
-        may_meet = False  # at this instant: two orders are one state at the earliest when both have gone on
+        may_meet = False  # at this instant; two orders can converge only after both operations have run
         while run.step():
             self._moved = True
             hold(self.hopes, world)
@@ -257,7 +254,7 @@ class Search:
                 forks, may_meet = path.forks, True
                 if path.region.is_empty:
                     return False
-            if self._only is not None and len(world.done) > done:  # where little is open, forks are far between
+            if self._only is not None and len(world.done) > done:  # with few open choices, forks are rare
                 done, may_meet = len(world.done), len(world.done) + FEW_STEPS < len(world.steps) or may_meet
             ready = len(world.clock.ready)
             if may_meet and (not ready or ready > TIED) and not path.follows and not self._goes_on(run):
@@ -266,10 +263,9 @@ class Search:
         return True
 
     def _ended(self, run: Run) -> Leaf | None:
-        """The path has come to its end."""
         history, missed = tuple(run.end()), run.missed
         if Reduction.SYMMETRY in self.reductions and not self.scenario.choices.keys() >= set(missed):
-            return None  # a fault that comes after the end is none, and that run is there
+            return None  # a fault after the end equals no fault, and another path covers that run
         return Leaf(self.path.region, history, missed=missed, monitor=monitor_of(run.world))
 
     def _begin(self) -> Run:
@@ -288,7 +284,7 @@ class Search:
         return run
 
     def _goes_on(self, run: Run) -> bool:
-        """Whether the path, which has just forked, leads to what no other one does."""
+        """Return whether the path, which has just forked, may lead to something that no other path does."""
         if Reduction.STATES not in self.reductions:
             return True
         region = self.path.region
@@ -306,10 +302,10 @@ class Search:
 
 @contextmanager
 def uncollected() -> Iterator[None]:
-    """Let no garbage be looked for meanwhile.
+    """Disable the cyclic garbage collector.
 
-    What a search makes has no cycles and goes with its last user, while its forks are many: to look through them again
-    and again takes a quarter of the time, at a stretch in which not even Ctrl-C is heard.
+    A search creates no reference cycles but keeps many forks alive. Rescanning them takes a quarter of the run time, in
+    pauses that also block Ctrl-C.
     """
     was = gc.isenabled()
     gc.disable()
@@ -321,12 +317,12 @@ def uncollected() -> Iterator[None]:
 
 
 INTERRUPTED = "interrupted"
-"""What ended a search that Ctrl-C ended."""
+"""The stop reason for Ctrl-C."""
 
 
 def left_over(forks: int, reasons: dict[str, int], at_most: int, ended: str | None = None) -> tuple[str, ...]:
-    """What a search has not decided, a line each. `ended`: what ended it, where it was not its number of schedules."""
-    forks = max(forks, ended is not None)  # the way that was being taken is one
+    """Return a line for each reason why a search is incomplete. `ended`: the stop reason, unless it was the limit."""
+    forks = max(forks, ended is not None)  # the branch in progress counts as one
     why = ended or f"--at-most {at_most} was reached"
     beyond = [f"the search stopped early ({why}), so some timings were not checked"] if forks else []
     return (*beyond, *(f"the search skipped {_count(times)}, because {reason}" for reason, times in reasons.items()))

@@ -1,4 +1,4 @@
-"""The shortest schedules: what was found, with as few departures from the quiet run as each outcome takes."""
+"""Counterexample minimization: find the schedule with the fewest deviations for each outcome."""
 
 from __future__ import annotations
 
@@ -15,14 +15,13 @@ from failsim.judge.verdict import Verdict
 def shortest(
     work: Work, runs: Runs, tally: Tally, working: Callable[[], None] | None = lambda: None
 ) -> dict[Outcome, Found]:
-    """What was found, with as few departures as each outcome takes.
+    """Return the outcomes, each with a schedule that has as few deviations as possible.
 
-    Where states are left out that others have come to, and ties that are no other than either order, the run that
-    departs least may be one of them. `working` is called while other schedules are looked through. None: there is no
-    time for that, and only departures that the schedule itself does not need are taken out.
+    The reductions may have pruned the shortest run. `working` is called during the search for it. If `working` is None,
+    there is no time to search, and only a schedule's unnecessary deviations are removed.
     """
     found, fewer = {}, None if working is None else _Fewer(work, working)
-    plain: set[Aspect] = set()  # shown with one departure or none: nothing else that comes to it is shorter
+    plain: set[Aspect] = set()  # already shown with at most one deviation, which cannot be improved
     for come_to, each in sorted(tally.found.items(), key=lambda each: each[1].witness.rank):
         witness, shows = each.witness, {*aspects(come_to), *((line,) for line in come_to.failures)}
         if not plain >= shows and (tally.hasty or fewer is None or witness.departures > each.least):
@@ -35,7 +34,7 @@ def shortest(
 
 
 def _without_idle(runs: Runs, come_to: Outcome, witness: Witness) -> Witness:
-    """The schedule without those of its departures that change nothing."""
+    """Return the schedule without the deviations that do not affect its outcome."""
     if not witness.history:
         return witness
     runs.told(witness)
@@ -48,9 +47,10 @@ def _without_idle(runs: Runs, come_to: Outcome, witness: Witness) -> Witness:
 
 
 def _shorter(fewer: _Fewer, come_to: Outcome, witness: Witness, least: int) -> Witness:
-    """The schedule without those of its departures that it can do without at other times.
+    """Return the schedule without the deviations that become unnecessary with other timings.
 
-    Most need nothing but a failure at its moment. One that is needed beside more of the others is needed beside fewer.
+    Most outcomes need only a well-timed failure. A deviation that is needed with more of the others is needed with
+    fewer.
     """
     failures = [name for name in witness.choices if name.startswith("may/")]
     if witness.history and 0 < len(failures) < len(witness.choices):
@@ -65,14 +65,14 @@ def _shorter(fewer: _Fewer, come_to: Outcome, witness: Witness, least: int) -> W
 
 
 class _Fewer:
-    """Schedules that depart in few choices, looked through once for all outcomes."""
+    """A cache of searches that deviate in few choices, shared by all outcomes."""
 
     def __init__(self, work: Work, working: Callable[[], None]) -> None:
         self._work, self._working = work, working
         self._begun: dict[frozenset[str], tuple[Tally, Iterator[Leaf]]] = {}
 
     def witness(self, come_to: Outcome, names: Iterable[str], few: int) -> Witness | None:
-        """A schedule to the outcome that departs in these choices alone, if it is among the first few."""
+        """Return a schedule for the outcome that deviates only in these choices, if it is among the first `few`."""
         only = frozenset(names)
         if only not in self._begun:
             self._begun[only] = Tally(), self._work.only(only, few)

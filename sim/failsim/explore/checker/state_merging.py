@@ -1,17 +1,17 @@
-"""What the runs of a scenario can come to, all of them: classes of runs that come to one state go on as one.
+"""State merging: over-approximate the outcomes of a scenario by continuing equal states as one.
 
-A path is followed until it has forked; its state waits there, with the bounds of its undecided times. Whoever comes to
-the same state meanwhile joins it, and from then on the wider of each two bounds holds. What is least advanced goes on
-first, so that most have come by then; a state that somebody reaches later, at other times, is taken up once more.
+A path runs until it forks, and its state is then queued with the bounds of its symbolic times. A path that reaches the
+same state merges into it, which widens the bounds. The least advanced state resumes first, so most merges happen before
+that. A state that is reached later with other times is resumed again.
 
-Ties that come about by chance are borders (`failsim.explore.checker.symbolic_clock`), and of two orders that come to the same only one
-is taken (sleep sets: P. Godefroid, Partial-order methods for the verification of concurrent systems, 1996). What has
-waited forgets which that was, so that whoever joins it later loses nothing.
+Coincidental ties are treated as boundaries (`symbolic_clock`), and only one of two equivalent orders is run (sleep
+sets: P. Godefroid, Partial-order methods for the verification of concurrent systems, 1996). A queued state drops its
+sleep set, so a path that merges into it loses nothing.
 
-Holds:    nothing is lost. Runs with equal fingerprints go on alike wherever their times do, and the times of all that
-          were joined lie within the bounds; times that are in no fingerprint are free.
-Never:    a proof that something happens: bounds that hold for two classes hold for times between them as well, which
-          may be those of no run. What is found here is shown once `failsim.explore.checker.search` has a schedule to it.
+Holds:    no outcome is missed. Runs with equal fingerprints and times behave identically, and the bounds include the
+          times of all merged runs. Times outside the fingerprint are unconstrained.
+Never:    a proof that an outcome occurs, because widened bounds may include times that no run has. An outcome is
+          reported only after `search` finds a schedule for it.
 """
 
 from __future__ import annotations
@@ -34,25 +34,25 @@ from failsim.judge.expectations import without_detail
 from failsim.judge.verdict import Verdict
 
 Aspect = tuple[str, ...]
-"""One thing that a run comes to."""
+"""One component of an outcome."""
 
 START = -1
-"""What stands for the key of the state in which time starts."""
+"""The key of the initial state."""
 
 
 def aspects(come_to: Outcome) -> Iterator[Aspect]:
-    """What a check tells of a run, one by one: labels with their fates and causes, anomalies, failures."""
+    """Yield the reported components of an outcome: fates and causes by label, anomalies, and failures."""
     for label, fates, causes in come_to.writes:
         yield "fates", label, *fates
         yield from (("cause", label, cause) for cause in causes)
     yield "written", *(label for label, _, _ in come_to.writes)
     yield from (("anomaly", kind) for kind in come_to.anomalies)
-    # An anomaly that was not expected is told with a version, which is another one wherever runs were joined.
+    # An unexpected anomaly's description has a version number, which merging changes.
     yield from (("failure", without_detail(line, come_to.anomalies)) for line in come_to.failures)
 
 
 class State(Struct):
-    """Where paths have met: one of their runs, and the bounds of all their times. `waits`: it has to be taken up."""
+    """A state where paths have merged: one of their runs, and the bounds of all their times. `waits`: it is queued."""
 
     run: Run
     region: Region
@@ -61,9 +61,9 @@ class State(Struct):
     waits: bool = False
 
     def join(self, run: Run, region: Region, found: Fingerprint) -> bool:
-        """Let these runs be among those that go on from here; False where that cannot be said.
+        """Merge these runs into the state. Return False if the result cannot be represented.
 
-        Times that are so far apart in the run that goes on, whatever happens, have to be so in all.
+        Times that are a fixed distance apart in the representative run must be so in all merged runs.
         """
         bounds = tuple(map(max, self.bounds, found.bounds))
         if not _are_tied(self.times, bounds):
@@ -75,7 +75,7 @@ class State(Struct):
 
 
 def _are_tied(times: Times, bounds: Bounds) -> bool:
-    """Whether within these bounds those of one variable are as far apart as they are in it."""
+    """Return whether the bounds keep times that share a variable exactly their offsets apart."""
     size = len(times)
     return all(
         bounds[one * size + other] == later - sooner == -bounds[other * size + one]
@@ -86,9 +86,9 @@ def _are_tied(times: Times, bounds: Bounds) -> bool:
 
 
 class Joined(Search):
-    """All that the runs of a search's scenario can come to, whatever the search has found of it.
+    """A search that over-approximates all outcomes of another search's scenario, regardless of that one's progress.
 
-    `follow` it to its end. If there are `reasons` then, it is not all. `accounts`: those of all its runs.
+    Exhaust `follow` first. The result is incomplete if there are `reasons` then. `accounts` covers all of its runs.
     """
 
     def __init__(self, search: Search) -> None:
@@ -109,11 +109,11 @@ class Joined(Search):
         self._here = START
 
     def follow(self) -> Iterator[int]:
-        """Take up every state; each time how many are known that wait for it."""
+        """Resume every state, yielding the number of queued states after each branch."""
         while True:
             for leaf in self.ways():
                 if leaf is not None:
-                    self.reasons[leaf.broken] = 1  # a rule of failsim's own: the search will show the run
+                    self.reasons[leaf.broken] = 1  # an internal error; the main search will report the run
                 yield len(self._waiting)
             if not self._waiting:
                 return
@@ -122,11 +122,11 @@ class Joined(Search):
             self._add(Open(Mark(state.run, state.region.loosened(state.times, state.bounds), asleep=frozenset())))
 
     def covers(self, found: Fingerprint) -> bool:
-        """Whether all these runs are among those of a state: else they may come to more than their gist is known to."""
+        """Return whether a merged state includes all these runs. If not, their gist's outcomes may be incomplete."""
         return any(all(map(ge, each.bounds, found.bounds)) for each in self._states.get(found.key, ()))
 
     def outcomes(self) -> dict[int, frozenset[Aspect]]:
-        """What runs can come to from each state, by the gist of its fingerprint."""
+        """Return the aspects reachable from each state, by the gist of its fingerprint."""
         before: dict[int, list[int]] = {}
         for state, others in self._leads.items():
             for other in others:
@@ -141,14 +141,14 @@ class Joined(Search):
                     grown.append(other)
         return {state: frozenset(come_to) for state, come_to in found.items()}
 
-    # --- what it does where a search would go on, or has come to an end -------------------------------------
+    # --- overrides of Search ---
 
     def _goes_on(self, run: Run) -> bool:
-        """Never at once: it waits, and others may join it."""
+        """Queue the state so that other paths can merge into it, and return False."""
         region = self.path.region
         forget_failures(run.world)
         forget_flushes(run.world)
-        run.world.recorder.take()  # no history is told, so none is kept
+        run.world.recorder.take()  # discard the history, which is never reported
         found = self.fingerprints.of(run, region)
         self._leads.setdefault(self._here, set()).add(found.gist)
         if self.covers(found):
@@ -165,14 +165,14 @@ class Joined(Search):
         return False
 
     def _advanced(self, run: Run) -> tuple[int, int]:
-        """How far the runs are: steps that are done, and the earliest time that it can be."""
+        """Return the progress of the runs: finished steps, and the earliest possible current time."""
         start, later = self.path.here()
         return len(run.world.done), later - self.path.region.zone.bound(0, start)
 
     def _ended(self, run: Run) -> None:
         run.end()
         if run.missed:
-            return  # a fault that comes after the end is none, and that run is there
+            return  # a fault after the end equals no fault, and another path covers that run
         monitor = monitor_of(run.world)
         assert monitor.end is not None, "a run that is finished has ended"
         self.accounts.add(monitor)

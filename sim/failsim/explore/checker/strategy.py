@@ -1,7 +1,7 @@
-"""The schedules of a scenario: looked for one by one, then where joined ones lead, by one process or several.
+"""The search strategy: enumerate schedules, then use state merging as a guide, in one or several processes.
 
-Holds:    what is not looked through is left in `Part.beyond`, and what cannot be told in its `reasons`. Which schedules
-          are found does not depend on how fast a process is.
+Holds:    unexplored branches remain in `PartialSearch.beyond`, and undecidable ones in its `reasons`. The schedules
+          found do not depend on process speed.
 """
 
 from __future__ import annotations
@@ -31,27 +31,27 @@ from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Do, May, Scenario
 
 MANY = 80
-"""Where so many ways are known, it is first found out what they all can come to."""
+"""State merging starts once this many branches are known."""
 
 SHORTER = 100
-"""Ways that are taken once all that there is has been found: there may be shorter ones to it."""
+"""Extra branches to explore for shorter schedules after every outcome has been found."""
 
 LEADING = 1_000
-"""Ways that are taken towards what no schedule has shown, before everything else is looked through for it."""
+"""Branches to explore toward missing outcomes before falling back to the full search."""
 
 HANDED, ROUND = 4, 100
-"""Forks that a process is handed in one round, and the most schedules that it looks for beyond each."""
+"""Branches given to a process per round, and the limit on schedules for each branch."""
 
 FEW, FAILURES = 50, 400
-"""Schedules among which a shorter one is looked for; and where nothing but failures departs, or only an order less."""
+"""Limits on the search for a shorter schedule: in general, and if only faults deviate or one order is dropped."""
 
 
 News = Callable[[Outcome], None]
-"""Told of each outcome that no schedule before came to."""
+"""A callback that receives each new outcome."""
 
 
 class Work(Struct, frozen=True):
-    """What is explored; it travels to other processes."""
+    """The input of a check, which is sent to worker processes."""
 
     scenario: Scenario
     policy: Policy | None = None
@@ -62,7 +62,7 @@ class Work(Struct, frozen=True):
     def search(
         self, scripts: Iterable[tuple[int, ...]] = ((),), *, only: frozenset[str] | None = None, borders: bool = False
     ) -> Search:
-        """A search of what lies beyond these forks; by default, of everything."""
+        """Return a search below these branches; by default, of everything."""
         return Search(
             self.scenario,
             policy=self.policy,
@@ -75,43 +75,43 @@ class Work(Struct, frozen=True):
         )
 
     def only(self, names: Iterable[str], few: int) -> Iterator[Leaf]:
-        """The first few schedules that depart in these choices alone, or in all choices of a site (`order`)."""
+        """Return the first `few` schedules that deviate only in these choices or sites (such as `order`)."""
         return islice(self.search(only=frozenset(names)), few)
 
     def orders(self, choices: Mapping[str, int]) -> Iterator[dict[str, int]]:
-        """The choices of runs at the same times in which what comes due at one instant does so in another order."""
+        """Yield the choices of runs with the same times but other orders of simultaneous operations."""
         times = {name: each for name, each in choices.items() if not name.startswith("order/")}
         there = replace(self, scenario=replace(self.scenario, choices={**self.scenario.choices, **times}))
         yield from ({**times, **other.choices()} for other in there.only(["order"], FEW))
 
     def run(self, choices: Mapping[str, int], others: Source = quiet) -> Told:
-        """The run of these choices in the simulated world."""
+        """Run these choices in the concrete simulator."""
         source = Pinned({**self.scenario.choices, **choices}, others)
         return tell(self.scenario, policy=self.policy, until=self.until, source=source)
 
 
 class Runs:
-    """Schedules in the simulated world, each run once: they must show the same history there."""
+    """A cache of concrete runs of schedules, whose histories must match the symbolic ones."""
 
     def __init__(self, work: Work) -> None:
         self._work = work
         self._told: dict[frozenset[tuple[str, int]], Told] = {}
 
     def told(self, witness: Witness) -> Told:
-        """That schedule's run."""
+        """Return the schedule's concrete run, and assert that its history matches."""
         told = self.made(witness.choices)
         assert told.history == witness.history, f"the explorer and the world disagree on {witness.choices}"
         return told
 
     def made(self, choices: dict[str, int]) -> Told:
-        """The run of these choices, which is made if it is not there yet, and kept."""
+        """Return the cached run of these choices, running it if needed."""
         which = frozenset(choices.items())
         if which not in self._told:
             self._told[which] = self._work.run(choices)
         return self._told[which]
 
     def sole(self) -> Told | None:
-        """The run of a scenario that leaves nothing open; None where something is, or the run breaks a rule."""
+        """Return the only run of a scenario without open choices; None if it has any, or an assertion fails."""
         asked = []
 
         def noted(name: str, low: int, high: int) -> int:
@@ -126,7 +126,7 @@ class Runs:
 
 
 class Part(Struct):
-    """What part of the search has come to, the forks beyond which it has not looked, and what it cannot tell."""
+    """The results of part of a search, its unexplored branches, and the reasons for undecided ones."""
 
     tally: Tally
     beyond: list[tuple[int, ...]]
@@ -134,7 +134,7 @@ class Part(Struct):
 
 
 def take_sole(part: Part, told: Told, progress: Progress | None, news: News | None) -> None:
-    """Count the run of a scenario that leaves nothing open: there is no other."""
+    """Count the only run of a scenario without open choices."""
     come_to = outcome(Verdict(told.history, monitor=told.monitor))
     part.tally.accounts.add(told.monitor)
     part.tally.count(come_to, Found(1, Witness.of({}, told.history), 0))
@@ -147,7 +147,7 @@ def take_sole(part: Part, told: Told, progress: Progress | None, news: News | No
 
 @uncollected()
 def explore(work: Work, part: Part, at_most: int, progress: Progress | None = None, news: News | None = None) -> Part:
-    """Look beyond the part's forks for at most so many schedules more. What is done stays done if it is interrupted."""
+    """Explore up to `at_most` more schedules from the open branches. `part` keeps its results if interrupted."""
     search = work.search(part.beyond)
     end = part.tally.schedules + at_most
     there_is: frozenset[Aspect] | None = None
@@ -182,7 +182,7 @@ def explore(work: Work, part: Part, at_most: int, progress: Progress | None = No
 
 
 def _join(work: Work, search: Search, part: Part, progress: Progress | None) -> frozenset[Aspect] | None:
-    """All that schedules come to, if that can be told: the search then goes on only where something is to be found."""
+    """Return all possible aspects, and restrict the search to useful states. Return None if merging is incomplete."""
 
     def working(left: int = 0) -> None:
         if progress is not None:
@@ -201,7 +201,7 @@ def _join(work: Work, search: Search, part: Part, progress: Progress | None) -> 
         return there_is if state is None else outcomes.get(state.gist, there_is)
 
     def worth(state: Fingerprint | None, departures: int) -> bool:
-        """It may lead to what no schedule has shown yet, or seems to lead to what one shows with more departures."""
+        """Return whether the state may lead to a new aspect, or seems to reach a known one with fewer deviations."""
         if not shortest.keys() >= there_is and (state is None or not joined.covers(state)):
             return True
         return any(aspect not in shortest or shortest[aspect] > departures for aspect in ahead(state))
@@ -219,7 +219,7 @@ def _join(work: Work, search: Search, part: Part, progress: Progress | None) -> 
 
 
 def _lead(work: Work, leading: Search, tally: Tally, working: Callable[[], None]) -> None:
-    """Find schedules to what none has shown yet, along the states that were joined; some may be left to the search."""
+    """Follow the merged states to find schedules for missing aspects. Some may be left to the main search."""
     for leaf in islice(leading.ways(), LEADING):
         working()
         if leaf is not None and not leaf.broken:
@@ -229,7 +229,7 @@ def _lead(work: Work, leading: Search, tally: Tally, working: Callable[[], None]
 
 
 def _runs_of(work: Work, leaf: Leaf) -> Iterator[dict[str, int]]:
-    """Choices to try: what a region with borders says of its runs may hold on a border alone, in one of its orders."""
+    """Yield choices to try. With borders, a region's outcome may occur only on a boundary, in one order."""
     both = leaf.choices(leaf.region.roundest()), leaf.choices(leaf.region.midmost())
     yield from both
     for choices in both:
@@ -237,7 +237,7 @@ def _runs_of(work: Work, leaf: Leaf) -> Iterator[dict[str, int]]:
 
 
 def _show(work: Work, tally: Tally, choices: dict[str, int], least: int) -> None:
-    """Count the run of these choices, if it comes to what no schedule has shown."""
+    """Count the run of these choices if its outcome has a new aspect."""
     told = work.run(choices)
     come_to = outcome(Verdict(told.history, monitor=told.monitor))
     tally.accounts.add(told.monitor)
@@ -248,7 +248,7 @@ def _show(work: Work, tally: Tally, choices: dict[str, int], least: int) -> None
 def explore_together(
     work: Work, part: Part, at_most: int, jobs: int, progress: Progress | None = None, news: News | None = None
 ) -> None:
-    """The same, by several processes, in rounds: what each finds does not depend on how fast the others are."""
+    """Explore in several processes. They work in rounds, so the results do not depend on their speed."""
     end = part.tally.schedules + at_most
     with processes(jobs) as pool:
         while part.beyond and part.tally.schedules < end:
@@ -269,7 +269,7 @@ def explore_together(
 
 
 def bounds(work: Work, at_most: int) -> dict[str, Any]:
-    """Within what every schedule was explored, in seconds. `choices`: what the scenario pins of it, as it says it."""
+    """Return the bounds of the search, in seconds. `choices`: the pinned choices, in scenario syntax."""
     scenario = work.scenario
     until = scenario.until if work.until is None else work.until
     return {
@@ -283,7 +283,7 @@ def bounds(work: Work, at_most: int) -> dict[str, Any]:
 
 
 def _stated(may: May) -> dict[str, Any]:
-    """An entry of `may:` among the bounds. `do`: the command, where it is one."""
+    """Return a `may:` entry as it appears in the bounds. `do`: its command, if it has one."""
     act = may.act
     if isinstance(act, Do):
         typed = {"do": "; ".join(each.text for each in act.commands)}

@@ -1,4 +1,4 @@
-"""The choices of an explored run: lengths of time stay undecided, alternatives are forks of its path."""
+"""Choices for symbolic execution: durations stay symbolic, and alternatives fork the path."""
 
 from __future__ import annotations
 
@@ -15,11 +15,10 @@ from failsim.explore.checker.vote_reduction import votes_may_count
 
 
 class OpenChoices(Choices):
-    """The choices of an explored run: lengths stay undecided, alternatives are forks; what is pinned stays so.
+    """The choice source of an explored run. Pinned choices keep their values.
 
-    `alike`: the faults of one entry of `may:` are the same fault, so that it does not matter which of them strike, nor
-    which of them is first. `reduced`: of what comes due at one instant, an order that nobody can tell apart is none.
-    `only`: what is open, if that is not all, by names or by their sites (`order`); everything else is quiet.
+    `alike`: treat the faults of one `may:` entry as interchangeable. `reduced`: skip equivalent orders of simultaneous
+    operations. `only`: if given, the names or sites (`order`) of the open choices; all others take their default.
     """
 
     __slots__ = ("alike", "only", "path", "pinned", "reduced")
@@ -47,7 +46,7 @@ class OpenChoices(Choices):
 
     @property
     def to_come(self) -> tuple[int, ...]:
-        """For each choice that is named, how many on its subject are still to be made up to it."""
+        """For each named choice, the number of choices on its subject that remain up to it."""
         if not self.pinned and not self.only:
             return ()
         named = (name.rpartition("/") for name in (*self.pinned, *sorted(self.only or ())))
@@ -65,7 +64,7 @@ class OpenChoices(Choices):
         return self._awake(subject, tied, possible, world)
 
     def _awake(self, subject: str, tied: Sequence[Flight], possible: Sequence[int], world: World) -> int:
-        """One of those that do not sleep. Raises Known where all do."""
+        """Pick an operation outside the sleep set. Raises PathPruned if there is none."""
         names = [(each.running.number, len(each.running.answers)) for each in tied]
         asleep = {number for number, name in enumerate(names) if name in (self.path.asleep or ())}
         awake = [number for number in possible if number not in asleep]
@@ -86,13 +85,13 @@ class OpenChoices(Choices):
         return self._picked(subject, options)
 
     def _picked(self, subject: str, options: int, possible: Sequence[int] = ()) -> int:
-        """`possible`: those that are worth a way of their own, where that is known; one that is pinned is taken."""
+        """Pick an option. `possible`: the options that need a branch, if known. A pinned option always wins."""
         if options == 1:
             return 0
         name = self._name(subject)
         picked = self._pinned(name, 0, options - 1)
         if picked is None and self._follows_alike(subject, name) and before(name) not in self.path.region.picks:
-            picked = 0  # the one before it does not strike
+            picked = 0  # the previous fault does not occur
         if picked is None:
             picked = self.path.decide([()] * options, possible)
             if picked:
@@ -105,7 +104,7 @@ class OpenChoices(Choices):
             return low
         name = self._name(subject)
         pinned = self._pinned(name, low, high)
-        # The interpreter adds and compares what it gets, as it would an integer.
+        # The interpreter adds and compares a symbolic time like an integer.
         if pinned is not None:
             return pinned
         length = self.path.draw(name, low, high)
@@ -125,7 +124,7 @@ class OpenChoices(Choices):
         return among and name not in self.pinned
 
     def _pinned(self, name: str, low: int, high: int) -> int | None:
-        """What the scenario's `choices:` say, as long as that is possible. Raises RunError."""
+        """Return the pinned or default value, or None if the choice is open. Raises RunError if it is out of range."""
         found = self.pinned.get(name)
         if found is None and not self._is_open(name):
             return low

@@ -1,12 +1,11 @@
-"""The explorer's clock: which of what is in flight comes due next is a fork of the path, never a matter of numbers.
+"""The symbolic clock: it forks the path on which pending effect completes next.
 
-It does what the simulated clock does (`failsim.simulated.clock`), for times that may be undecided. What comes due at
-one instant comes due together, as there, so that a tie is a way of its own beside the two orders whose border it is.
+It mirrors `failsim.simulated.clock` for symbolic times. Effects that are due at one instant complete together, so a tie
+is a third branch beside the two orders.
 
-Borders:  where the path says so, one that comes about by chance has none. Nobody can tell it from one of the orders,
-          unless something else goes on at that very instant: what may then come between comes due together with it.
-
-Units: microseconds.
+Borders:  if the path has `borders`, a coincidental tie gets no branch. It is equivalent to one of the orders, unless
+          something else runs at that instant; effects that could interleave with that then complete with it.
+Units:    microseconds.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from failsim.explore.checker.symbolic_time import Instant, Moment, instant
 
 
 class Clock:
-    """What is in flight on one path, and who waits for the quorum disk's one slot (`queue`; the first one has it)."""
+    """The pending effects of one path. `queue`: those that need the quorum disk, which the first one holds."""
 
     __slots__ = ("_fresh", "_order", "flights", "instant", "path", "queue", "ready")
 
@@ -35,7 +34,7 @@ class Clock:
 
     @property
     def now(self) -> int:
-        """The present instant; undecided, it counts and compares as the number that it stands for."""
+        """The current time. If it is symbolic, it still supports integer addition and comparison."""
         return self.instant  # type: ignore[return-value]
 
     def next_order(self) -> int:
@@ -55,7 +54,7 @@ class Clock:
         return other
 
     def launch(self, flight: Flight) -> None:
-        """Let an effect fly."""
+        """Start an effect."""
         flight.order = self.next_order()
         self.flights.add(flight)
         if flight.on_disk:
@@ -69,7 +68,7 @@ class Clock:
             self._fresh.append(flight)
 
     def land(self, flight: Flight) -> None:
-        """A flight has come due."""
+        """Move a due effect to the ready list."""
         self.flights.remove(flight.running.number)
         if flight.on_disk:
             self.queue.remove(flight)
@@ -81,17 +80,17 @@ class Clock:
         self.land(flight)
 
     def reschedule(self, flight: Flight, length: int | None, order: int) -> None:
-        """Let a flight come due so long from now, in this order among what comes due then; None: park it."""
+        """Make an effect due after `length`, with this order among ties. A `length` of None parks it."""
         flight.order, flight.parked = order, length is None
         if length is not None:
             self._time(flight, length)
 
     def abort(self, flight: Flight) -> None:
-        """The disk is gone: a transfer, queued or under way, ends now."""
+        """End a queued or active transfer now, because the disk is gone."""
         self.wake(flight, None)
 
     def cancel(self, number: int) -> None:
-        """The operation is no more."""
+        """Drop the pending effect of an operation that has ended."""
         flight = self.flights.remove(number)
         if flight is None:
             self.ready = [each for each in self.ready if each.running.number != number]
@@ -99,7 +98,7 @@ class Clock:
             self.queue.remove(flight)
 
     def advance(self, until: int) -> bool:
-        """Go to the next instant at which something comes due, not beyond `until`; False where there is none."""
+        """Advance to the next due time, up to `until`. Return False if there is none."""
         goes_on = bool(self.ready)
         while not self.ready:
             due = self._next(until)
@@ -115,7 +114,7 @@ class Clock:
         return True
 
     def _let_in(self) -> None:
-        """Let come due what may do so at this instant by chance, and come between the things that do."""
+        """Complete the effects that may coincide with this instant and interleave with the ready ones."""
         timed = self._timed()
         while timed:
             met = next((each for each in timed if self._may_come_between(each)), None)
@@ -130,19 +129,19 @@ class Clock:
         self.drain()
 
     def _call_it(self, flight: Flight) -> None:
-        """With borders the instant is rather an undecided time than a number: only those can be joined with others."""
+        """With `borders`, prefer a symbolic current time to a number, because only symbolic times can be merged."""
         if self.path.borders and isinstance(self.instant, int):
             self.instant = self.path.now = _due(flight)
 
     def _may_come_between(self, flight: Flight) -> bool:
-        """Whether it may come due now, and that may make a difference to what is ready."""
+        """Return whether the effect may be due now and may conflict with a ready operation."""
         world = self.path.world
         return self.path.may(instant(_due(flight)), instant(self.instant)) and (
             world is None or may_matter(world, flight, self.ready)
         )
 
     def drain(self) -> None:
-        """Hand the disk's slot on, and let what takes no time at all come due."""
+        """Give the disk to the next transfer, and complete the effects that take no time."""
         while True:
             if self.queue and self.queue[0].due is None:
                 self._time(self.queue[0], self.queue[0].length)
@@ -170,18 +169,18 @@ class Clock:
         return timed
 
     def _first(self, number: int, dues: list[Instant], end: Instant) -> list[Constraint] | None:
-        """That this flight comes due first, not beyond the end; those before it in order later, or on the border.
+        """Return the constraints for this effect to be due first, by `end`. Effects before it are later or on a border.
 
-        Of those that always come at one instant only the first has a way: they come due together.
+        Of effects that are always simultaneous, only the first gets a branch, because they complete together.
         """
         borders, due = self.path.borders, dues[number]
         way = self._not_after(due, [*dues, end], 0 if borders else number)
         return None if way is None or (borders and any(self._tied(due, each) for each in dues[:number])) else way
 
     def _not_after(self, one: Instant, others: list[Instant], later: int) -> list[Constraint] | None:
-        """That none of the others is before this instant, and so many of them, the first, later; None: in no run.
+        """Return constraints for `one <= other`, strict for the first `later` others; None if they are unsatisfiable.
 
-        All are bounds of one variable from above: what can be kept one by one can be kept together.
+        All are upper bounds on one variable, so they are jointly satisfiable if each one is.
         """
         (i, own), rows, way = one, self.path.region.zone.rows, []
         for number, (j, theirs) in enumerate(others):
@@ -193,11 +192,11 @@ class Clock:
         return way
 
     def _tied(self, one: Instant, other: Instant) -> bool:
-        """Whether the two are one instant whatever happens."""
+        """Return whether the two times are equal in every run."""
         return not self.path.may(one, other, -1) and not self.path.may(other, one, -1)
 
     def _surely_first(self, instants: list[Instant]) -> int | None:
-        """Which of them is before all the others in every run, as mostly one is."""
+        """Return the index of the time that is strictly first in every run, if any. This is the common case."""
         rows = self.path.region.zone.rows
         for number, (i, own) in enumerate(instants):
             row = rows[i]
@@ -209,7 +208,7 @@ class Clock:
         return None
 
     def _next(self, until: int) -> list[Flight]:
-        """The flights that come due first, at one instant; none where none does until then."""
+        """Return the effects that are due first, all at one instant; empty if none is due by `until`."""
         timed, end = self._timed(), instant(until)
         dues = [instant(_due(flight)) for flight in timed]
         sure = self._surely_first([*dues, end])

@@ -1,11 +1,10 @@
-"""Times that are not decided yet: what an explored run has for a clock's reading and for a drawn length.
+"""Symbolic times: the clock readings and drawn durations of an explored run.
 
-A `Moment` is a sum of undecided times and a number. The interpreter of effects adds, subtracts and compares it like the
-integer that stands there in a simulated run. Where a comparison could go either way the path is asked; it goes one way,
-notes the others, and from then on its zone knows.
+The effect interpreter adds, subtracts and compares a `SymbolicTime` like an integer. If a comparison can go either way,
+the path forks and adds the chosen constraint to its zone.
 
-Never:    a number. What asks for one (a text, an index, a remainder of a drawn interval) raises `NotExact`, and so does
-          a comparison that is none of two instants: the answer is then incomplete, with that reason.
+Never:    a concrete number. Anything that needs one (text, an index, modulo a symbolic interval) raises
+          `InexactTimeError`, as does a comparison that is not between two instants. The check is then incomplete.
 Units:    microseconds.
 """
 
@@ -19,18 +18,18 @@ if TYPE_CHECKING:
     from failsim.explore.checker.region import Region
 
 Terms = dict[int, int]
-"""How often each undecided time is in the sum: an instant as its variable i, the drawn length that ends there as -i."""
+"""Coefficients by symbol: i is the instant of variable i, and -i is the duration that ends at that instant."""
 
 Instant = tuple[int, int]
-"""A variable of a zone, and what comes on top."""
+"""A pair of (zone variable, offset)."""
 
 
 class NotExact(Exception):  # noqa: N818 - what is wrong is the answer: it is not exact
-    """The run asks something of an undecided time that no difference constraint says; why, for the user."""
+    """An operation on a symbolic time is not expressible as a difference constraint. Users see the message."""
 
 
 class Moment:
-    """A sum of undecided times and a number, on one path."""
+    """A sum of symbolic times and a constant, on one path."""
 
     __slots__ = ("constant", "path", "terms")
 
@@ -40,7 +39,7 @@ class Moment:
         self.constant = constant
 
     def resolved(self, region: Region | None = None) -> tuple[Terms, int]:
-        """The sum of instants alone: each length is how far two of them are apart."""
+        """Return the sum with each duration replaced by the difference of two instants."""
         for symbol in self.terms:
             if symbol < 0:
                 break
@@ -59,7 +58,7 @@ class Moment:
         return terms, constant
 
     def instant(self) -> Instant:
-        """An instant, as its variable and what comes on top."""
+        """Return this instant as (variable, offset)."""
         terms, constant = self.resolved()
         for variable, times in terms.items():
             if times != 1 or len(terms) > 1:
@@ -81,7 +80,7 @@ class Moment:
         return i, j, constant
 
     def within(self, region: Region, solution: Sequence[int]) -> int:
-        """The number that stands here in this solution of a region's zone."""
+        """Return the concrete value in this solution of a region's zone."""
         terms, constant = self.resolved(region)
         return constant + sum(times * solution[symbol] for symbol, times in terms.items())
 
@@ -111,7 +110,7 @@ class Moment:
         return _sum(self.path, terms, constant + sign * more)
 
     def __mod__(self, divisor: int) -> int | Moment:
-        """The remainder: how long ago the last beat was of those that come at this interval."""
+        """Return the time since the last beat of a timer with this interval."""
         if not isinstance(divisor, int):
             raise NotExact("a repeating timer has a variable interval")
         return self - self.path.multiple(*self.difference(), divisor)
@@ -141,7 +140,7 @@ class Moment:
     def __bool__(self) -> bool:
         return self != 0
 
-    # --- what only a number has ---------------------------------------------------------------------------
+    # --- operations that need a concrete number ---
 
     def _not_exact(self, *_: object) -> NoReturn:
         raise NotExact("a variable time is used in a calculation")
@@ -157,7 +156,7 @@ class Moment:
 
 
 def instant(time: int | Moment) -> Instant:
-    """A time as a variable and what comes on top."""
+    """Return a time as (variable, offset)."""
     return (0, time) if isinstance(time, int) else time.instant()
 
 

@@ -1,6 +1,6 @@
-"""What schedules came to, counted: the outcomes, and the shortest schedule to each.
+"""Counts of schedules by outcome, with the shortest schedule for each.
 
-Holds:    a schedule that is shown is the shortest of those that were counted, and of equals always the same.
+Holds:    the reported schedule is the shortest one counted, and ties are broken deterministically.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from failsim.history.events import AnyEvent
 
 
 class Witness(Struct, frozen=True):
-    """One schedule: the choices that repeat it, and its history; none where failsim failed at it."""
+    """One schedule: the choices that reproduce it, and its history, which is empty after an internal error."""
 
     departures: int
     choices: dict[str, int]
@@ -24,17 +24,16 @@ class Witness(Struct, frozen=True):
 
     @staticmethod
     def of(choices: dict[str, int], history: tuple[AnyEvent, ...]) -> Witness:
-        """The schedule of these choices, which has this history."""
         return Witness(things(choices), choices, history)
 
     @property
     def rank(self) -> tuple[int, int, list[tuple[str, int]]]:
-        """The shortest first: few departures from the quiet run, then few events; and of equals always the same."""
+        """The sort key: fewest deviations, then fewest events, then the choices as a tiebreaker."""
         return self.departures, len(self.history), sorted(self.choices.items())
 
 
 class Found(Struct):
-    """How many schedules came to one outcome, and the shortest of them; `least`: none departs in fewer choices."""
+    """The number of schedules with one outcome, and the shortest. `least`: a lower bound on their deviations."""
 
     schedules: int
     witness: Witness
@@ -42,10 +41,10 @@ class Found(Struct):
 
 
 class Tally(Struct):
-    """What the schedules so far came to.
+    """The outcomes of the schedules so far.
 
-    `accounts`: the unresolved commands of any of them, and other entries. `shortest`: the fewest departures to
-    each aspect of an outcome. `hasty`: ways were left out that lead to nothing new, but may be shorter.
+    `accounts`: their unresolved commands and other entries. `shortest`: the fewest deviations for each aspect of an
+    outcome. `hasty`: branches were dropped that have no new outcome but may be shorter.
     """
 
     found: dict[Outcome, Found] = {}

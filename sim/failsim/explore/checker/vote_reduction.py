@@ -1,10 +1,10 @@
-"""Who has no vote, where chance decides that: whether a scenario may come to it, and whether it can still matter.
+"""Vote reduction: skip the random choice of which node loses its quorum vote when it cannot matter.
 
-It does not matter while all members hear each other, and nothing is left that parts them: together they hold every
-vote, whoever has which. Only where some of them go on without the others are votes counted.
+It cannot matter while all members are connected and no remaining step can separate them, because together they hold
+every vote. Votes are counted only when some members continue without the others.
 
-Never:    a guess: what is not listed here as harmless may take a node from the others.
-Checked:  `tests/explore/test_votes.py` explores the same with every lot drawn.
+Never:    a guess. Anything that is not listed as harmless is assumed to be able to separate nodes.
+Checked:  `tests/explore/test_votes.py` compares with a search that tries every choice.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from failsim.driver.core.world import World
 from failsim.scenario.model import App, Do, Fault, FaultKind, Scenario, Script, Step
 
 HARMLESS = frozenset({FaultKind.FAIL, FaultKind.HANG, FaultKind.OPEN_KEY, FaultKind.CLOSE_KEY})
-"""Faults that take no node from the others."""
+"""Faults that cannot separate nodes."""
 
 ORDERLY = OnGroup | OnNode | OnResource | RegistryRequest
-"""Commands after which the members have agreed anew before any of them goes."""
+"""Commands for which the members agree on a new membership before any node leaves."""
 
 
 def votes_may_count(world: World, cluster: Cluster) -> bool:
-    """Whether nodes may go on without others before the members agree anew. `cluster`: as it is from now on."""
+    """Return whether nodes may separate before the members next agree. `cluster`: the state from now on."""
     apart = cluster.cuts or cluster.delayed or cluster.losses
     if apart or any(node.frozen for node in cluster.nodes.values()):
         return True
@@ -34,7 +34,7 @@ def votes_may_count(world: World, cluster: Cluster) -> bool:
 
 
 def may_be_drawn(scenario: Scenario) -> bool:
-    """Whether chance may decide in a run who has no vote: where there is no witness to make them odd, or it may go."""
+    """Return whether a run may choose at random which node has no vote: the witness is absent or may be lost."""
     plan = scenario.cluster
     if plan.profile is Profile.NT4 or not plan.quorum.dynamic or plan.quorum.model is Model.DISK_ONLY:
         return False

@@ -1,13 +1,11 @@
-"""A zone: the times that are left, as the exact bounds of differences between them (a difference-bound matrix).
+"""Zones: sets of times, stored as a difference-bound matrix.
 
-Variables are numbered from 1; variable 0 is time zero. Every bound is an integer number of microseconds, and a run's
-times are integers, so nothing is lost between two of them: "earlier" is "at most one microsecond less".
+Variables are numbered from 1; variable 0 is time zero. All times are integers, so `a < b` is exactly `a <= b - 1`.
 
-Holds:    the matrix is closed: `bound(i, j)` is the largest `x[i] - x[j]` that any solution has, so a new constraint
-          can be met exactly if it is met by its own opposite bound. The lowest value of each variable, taken together,
-          is a solution.
-Source:   D. Dill, Timing assumptions and verification of finite-state concurrent systems (1989); B. Berthomieu and
-          M. Diaz, Modeling and verification of time dependent systems using time Petri nets (1991).
+Holds:    the matrix is closed: `bound(i, j)` is the largest `x[i] - x[j]` of any solution, so a new constraint is
+          satisfiable exactly if the opposite bound allows it. The lowest values of all variables form a solution.
+Source:   D. Dill, Timing assumptions and verification of finite-state concurrent systems (1989); B. Berthomieu and M.
+          Diaz, Modeling and verification of time dependent systems using time Petri nets (1991).
 Units:    microseconds.
 """
 
@@ -20,13 +18,13 @@ FAR = 1 << 60
 """No bound: longer than any run."""
 
 NEAR = FAR // 2
-"""Every bound that is one lies below this."""
+"""Every finite bound is below this."""
 
 
 class Zone:
-    """The solutions of a set of difference constraints, never none. `rows[i][j]`: the largest `x[i] - x[j]`.
+    """The nonempty solution set of some difference constraints. `rows[i][j]`: the largest `x[i] - x[j]`.
 
-    Copies share their rows: one is replaced, never changed.
+    Copies share rows, so a row is replaced and never mutated.
     """
 
     __slots__ = ("rows",)
@@ -41,11 +39,11 @@ class Zone:
 
     @property
     def size(self) -> int:
-        """How many variables there are, time zero among them."""
+        """The number of variables, including time zero."""
         return len(self.rows)
 
     def add(self) -> int:
-        """One more variable, of which nothing is known; its number."""
+        """Add an unconstrained variable, and return its index."""
         self.rows = [[*row, FAR] for row in self.rows]
         self.rows.append([FAR] * len(self.rows) + [0])
         return len(self.rows) - 1
@@ -59,7 +57,7 @@ class Zone:
         return self.rows[j][i] + most >= 0
 
     def require(self, i: int, j: int, most: int) -> None:
-        """Keep the solutions with `x[i] - x[j] <= most`, of which there is one."""
+        """Add the constraint `x[i] - x[j] <= most`, which must be satisfiable."""
         rows = self.rows
         if rows[i][j] <= most:
             return
@@ -75,17 +73,17 @@ class Zone:
                         row[k] = before + beyond
 
     def fix(self, i: int, j: int, apart: int) -> None:
-        """Keep the solutions with `x[i] - x[j] == apart`, of which there is one."""
+        """Add the constraint `x[i] - x[j] == apart`, which must be satisfiable."""
         self.require(i, j, apart)
         self.require(j, i, -apart)
 
     def free(self, i: int) -> None:
-        """Forget all that is known of a variable."""
+        """Remove all constraints on a variable."""
         self.rows = [[*row[:i], FAR, *row[i + 1 :]] for row in self.rows]
         self.rows[i] = _unbound(self.size)[i]
 
     def loosened(self, times: Sequence[tuple[int, int]], bounds: Sequence[int]) -> Zone:
-        """A zone that knows only the largest differences of these times: each is a variable, and what comes on top."""
+        """Return a zone with only these bounds between these times, each given as (variable, offset)."""
         places = {variable: place for place, (variable, _) in enumerate(times)}
         other = Zone.__new__(Zone)
         other.rows = list(_unbound(self.size))
@@ -97,7 +95,7 @@ class Zone:
         return other
 
     def tied_by(self, i: int, j: int) -> bool:
-        """Whether all that is known of a variable is how far it is from this other one."""
+        """Return whether variable `i` is constrained only by its distance from `j`."""
         rows = self.rows
         return all(
             rows[i][k] >= min(NEAR, rows[i][j] + rows[j][k]) and rows[k][i] >= min(NEAR, rows[k][j] + rows[j][i])
@@ -120,5 +118,5 @@ class Zone:
 
 @lru_cache(maxsize=64)
 def _unbound(size: int) -> tuple[list[int], ...]:
-    """The rows of so many variables of which nothing is known."""
+    """Return the rows for `size` unconstrained variables."""
     return tuple([0 if i == j else FAR for j in range(size)] for i in range(size))

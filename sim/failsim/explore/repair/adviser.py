@@ -1,15 +1,12 @@
-"""The advice that people read: commands to type instead, tried by running again with them, or none.
+"""Verified advice: replacement commands for a step that lost a write, tested by rerunning the scenario.
 
-What the rules advise (`failsim.judge.advice`) is tried first, since it is what the documents say. Where that does not
-help, or somebody else pays for it, the changes of `failsim.explore.blame` that can be typed are; where none of those
-helps, what else would have (another time, a setting) is told in words.
+The rule-based advice (`failsim.judge.advice`) is tried first, because it follows the documentation. If it fails or
+breaks something, the commands from `scenario_candidates` are tried. If none helps, another time or a setting is
+described instead. In a scenario, moving the edit before the stop (`reordering`) is recommended ahead of commands.
 
-In a scenario, moving the edit before the stop (`failsim.explore.repair.reordering`) is recommended ahead of those commands.
-
-Holds:    every command that is advised has been run in place of the step that it is for, everything else as it was, and
-          the writes came through: kept, or superseded by a later write. What fares worse then is said; a service that
-          would be down at the end is too high a price for an edit.
-Tried:    in this run, and where the scenario leaves something open in some of its other schedules: how far is said.
+Holds:    every advised command was run in place of its step, with everything else fixed, and the writes were kept or
+          superseded. Side effects are reported, and advice that leaves a service down is rejected.
+Tried:    in this run, and in some other schedules if the scenario has any. The advice states the extent.
 """
 
 from __future__ import annotations
@@ -45,17 +42,17 @@ from failsim.scenario.model import App, Do, Scenario, Script, Step
 from failsim.syntax.errors import SyntaxProblem
 
 SCHEDULES = 100
-"""Through so many schedules of an open scenario an advice is followed."""
+"""The limit on schedules in which advice is verified."""
 
 TRIED = 20
-"""So many steps of one kind are tried; beyond that, what the rules advise is said to be just that."""
+"""The limit on steps of one kind that are tested. Further ones get the rule-based advice, marked as untested."""
 
 AT_MOST = 150
-"""So many runs are made for the words; a change that is not among them is not told."""
+"""The limit on runs in the search for a change that can only be described, not typed."""
 
 
 class Adviser:
-    """Advises on the writes of one run, a step at a time: what one step did is advised as a whole."""
+    """The source of advice for the writes of one run. All writes of a step are advised together."""
 
     def __init__(self, scenario: Scenario, taken: dict[str, int], policy: Policy | None, until: int | None) -> None:
         self._repeat = (scenario, taken, policy, until)
@@ -68,7 +65,7 @@ class Adviser:
         self._scripted: dict[object, Advice] = {}
 
     def __call__(self, verdict: Verdict, write: int) -> Advice:
-        """What should have been done instead of the step that made the write."""
+        """Return the advice for the step that made the write."""
         told = verdict.writes[write]
         step = step_of(verdict, told)
         steps = self._repeat[0].steps
@@ -96,7 +93,7 @@ class Adviser:
         return self._steps[step][write]
 
     def _in_script(self, verdict: Verdict, told: WriteVerdict, step: int) -> Advice:
-        """What the rules advise for a line of a script, in words that its shell knows, tried in place of the line."""
+        """Return the rule-based advice for a script line, in its shell's syntax, tested in place of the line."""
         scenario = self._repeated(verdict).scenario
         act = scenario.steps[step].act
         assert isinstance(act, Script)
@@ -133,7 +130,7 @@ class Adviser:
         return replace(rule, fate=Fate.KEPT, tried=True) if kept else rule
 
     def _lost(self, verdict: Verdict) -> dict[int, list[WriteVerdict]]:
-        """What is lost or stranded, by its step."""
+        """Return the lost or stranded writes by step."""
         if not self._losses:
             for each in verdict.writes:
                 if each.fate in GONE:
@@ -141,7 +138,7 @@ class Adviser:
         return self._losses
 
     def _uncovered(self, verdict: Verdict, told: WriteVerdict, step: int) -> Advice:
-        """For what no checkpoint covers: what one step did, and one command protects, is tried once."""
+        """Return the advice for a write that no checkpoint covers. It is tested once per step and command."""
         rule = verdict.rules.advice(told.id)
         place = step, rule.commands
         if place not in self._covered:
@@ -193,7 +190,7 @@ def _is_open(case: Case) -> bool:
 
 
 def _lines(case: Case, rule: Advice) -> tuple[str | Do, ...]:
-    """The lines of a rule; the step's own command among them is made again on the node that the rule names."""
+    """Return a rule's commands, with the step's own command redirected to the node that the rule names."""
     act = case.step.act
     if rule.node is None or not isinstance(act, Do):
         return rule.commands
@@ -202,21 +199,21 @@ def _lines(case: Case, rule: Advice) -> tuple[str | Do, ...]:
 
 
 def _came(case: Case, lines: Sequence[str | Do]) -> Came | None:
-    """What the lines come to in place of the step; None where they do not help, or stop a service for good."""
+    """Try the lines in place of the step. Return None if they do not help, or leave a service stopped."""
     try:
         came = case.came(Change(instead=tuple(lines)))
-    except CommandError:  # a name that no command line can say: nobody could type it
+    except CommandError:  # the name cannot be written on a command line
         return None
     return None if came is None or came.stops else came
 
 
 def _rank(came: Came) -> tuple[bool, bool]:
-    """What is better comes first: nobody pays, and it is kept."""
+    """Return a sort key that prefers no costs, then a kept write."""
     return bool(came.costs), came.fate is not Fate.KEPT
 
 
 def _best(case: Case) -> tuple[tuple[str | Do, ...], Came] | None:
-    """The smallest of the changes that can be typed, one that nobody pays for if there is one."""
+    """Return the smallest change that consists of commands, preferring one without costs."""
     best: tuple[tuple[str | Do, ...], Came] | None = None
     for lines in _typeable(case):
         came = _came(case, lines)
@@ -230,7 +227,7 @@ def _best(case: Case) -> tuple[tuple[str | Do, ...], Came] | None:
 
 
 def _typeable(case: Case) -> Iterator[tuple[str | Do, ...]]:
-    """The changes that are commands in place of the step, the fewest first: the same edit typed by itself."""
+    """Yield command sequences that repeat the step's edit with other commands around it, shortest first."""
     first = str(case.lost[0].node)
     nodes = (first, *(node for node in case.run.scenario.cluster.nodes if node != first))
     around = [(change, _edits(case, node)) for node in nodes for change in commands_around(case, node)]
@@ -240,9 +237,9 @@ def _typeable(case: Case) -> Iterator[tuple[str | Do, ...]]:
 
 
 def _edits(case: Case, node: str | None) -> tuple[str | Do, ...]:
-    """What the step changed, as commands on a node (None: where it was).
+    """Return the step's changes as commands on a node (None: the original node).
 
-    Its own where `reg` has no word for it, or where it is too much to type.
+    The step's own commands are used if `reg` cannot express the changes, or there are too many.
     """
     reading, act = case.verdict.reading, case.step.act
     made = [event for _, event in reading.writes.values() if reading.commands[event.command].step - 1 == case.index]
@@ -257,9 +254,9 @@ def _edits(case: Case, node: str | None) -> tuple[str | Do, ...]:
 
 
 def _advice(case: Case, said: list[tuple[str, ...]], lines: Sequence[str | Do], came: Came) -> list[Advice]:
-    """The advice for each write, its own part of the lines that were tried together."""
+    """Return the advice for each write: its own part of the lines that were tested together."""
     extent = _extent(case, lines) if came.fate is Fate.KEPT else ""
-    # Where a command to the cluster is typed does not matter; a registry, and a file, is that of the node.
+    # Cluster commands work from any node, but registries and files are local to one.
     local = (line for line in lines if isinstance(line, Do) and isinstance(line.commands[0].request, RegistryRequest))
     node = next((line.node for line in local), None)
     return [
@@ -268,7 +265,7 @@ def _advice(case: Case, said: list[tuple[str, ...]], lines: Sequence[str | Do], 
 
 
 def _extent(case: Case, lines: Sequence[str | Do]) -> str:
-    """In which schedules the lines keep the writes; empty where the scenario leaves nothing open, or in all of them."""
+    """Describe the schedules in which the lines keep the writes; empty if they do in all, or there is only one."""
     if not _is_open(case):
         return ""
     verified = case.verified(Change(instead=tuple(lines)), SCHEDULES)
@@ -287,7 +284,7 @@ def _tool(case: Case) -> Tool:
 
 
 def _otherwise(case: Case) -> str:
-    """The smallest change that nobody can type and nobody else pays for, in words; empty where there is none."""
+    """Describe the smallest change without costs that cannot be typed as commands; empty if there is none."""
     nodes, times = other_nodes(case), other_times(case)
     there = [replace(each, node=node.node) for node in nodes for each in times[:NEAR]]
     for change in (*nodes, *times, *there, *settings(case), *commands_later(case))[:AT_MOST]:
@@ -298,7 +295,7 @@ def _otherwise(case: Case) -> str:
 
 
 def _covered(case: Case, write: WriteVerdict) -> Advice:
-    """For what no checkpoint covers: the command that makes one, typed after the change, or before it."""
+    """Return the advice for an unprotected write: add a checkpoint after the change, or else before it."""
     rule = case.verdict.rules.advice(write.id)
     lines = rule.commands
     edits = _edits(case, None)

@@ -1,7 +1,7 @@
-"""The corrected procedure: the smallest change that makes its edits survive and keeps all its other effects.
+"""`--fix`: find the smallest change to a procedure that makes its edits survive and keeps its other effects.
 
-`candidates` proposes changes. One is accepted if nothing in `barriers` forbids it, and if its run and its dry run pass
-the rule in `effects`. Changes are made one at a time, each compared with the text before it.
+`fix_candidates` proposes changes. One is accepted if nothing in `barriers` forbids it, and if its run and its dry run
+pass the rule in `equivalence`. Changes are made one at a time, each compared with the text before it.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ EFFORT = 20_000
 """The number of events in all trial runs for one procedure, which take about ten seconds."""
 
 STARTS = 12
-"""From this many changes that gain nothing by themselves, a second change is tried."""
+"""The limit on starting points for a second change, after a first one that gains nothing by itself."""
 
 DRY_RUN_MARGIN = 5_000_000
 """How many microseconds a dry run may last beyond the real run's last command."""
@@ -79,13 +79,13 @@ def correction(text: str, rehearse: Rehearse, policy: Policy | None = None) -> C
 
 
 def corrected(text: str, rehearse: Rehearse, policy: Policy | None = None) -> tuple[str, Verdict]:
-    """The text and the verdict of `correction`."""
+    """Return the text and the verdict of `find_correction`."""
     found = correction(text, rehearse, policy)
     return found.text, found.verdict
 
 
 def shell_of(scenario: Scenario) -> str:
-    """What runs a text: `cmd`, `powershell`, or `prose` where somebody types what it says."""
+    """Return the shell of a procedure: `cmd`, `powershell`, or `prose` for steps that a person follows."""
     return next((step.act.shell for step in scenario.steps if isinstance(step.act, Script)), "prose")
 
 
@@ -183,7 +183,7 @@ class _Search:
             return "a command would fail or could not be analyzed, or a resource would stay offline"
         if self.shell != "powershell" or candidate.repair:
             return ""
-        # A dry run stops nothing, so a loop that waits for the stop would go on until the interpreter's limit.
+        # A dry run stops nothing, so a loop that waits for the stop would run until the interpreter's limit.
         until = max((each.at for each in old.effects), default=0) + DRY_RUN_MARGIN
         bounded = Baseline(self.base.verdict, self.base.taken, self.base.policy, until)
         before, after = (self._run(as_dry_run(each.text), bounded) for each in (old, new))

@@ -49,9 +49,11 @@ _WAITS = re.compile(r"\bwait\b|\bnothing\b", re.IGNORECASE)
 _ASSIGNS = re.compile(
     r"\$(?:\w+:)?(\w+)(?:[.\[][^\s=]*)?\s*(?:[-+*/]?=|\+\+|--)|\bset\s+(?:/a\s+)?\"?(\w+)[-+]?=", re.I
 )
+"""An assignment, such as `$port = 1`, `$script:n++` or `set /a N+=1`."""
 _LOOPS = re.compile(r"\$(\w+)\s+in\b", re.IGNORECASE)
 _CLOSES = re.compile(r"\bRemove-PSSession\b|\.(?:Close|Dispose)\(", re.IGNORECASE)
 _LEADING_STEP = re.compile(r"\W*(?:(?:rem|echo|write-\w+)\b\W*)?(?:step|phase|task)\s*#?(\d+)", re.IGNORECASE)
+"""A step number at the start of a line, such as `rem Step 3` or `# Phase 2`."""
 _ROW = re.compile(r"\s*\|.*\|\s*\Z")
 
 

@@ -1,7 +1,7 @@
-"""A run again with one thing done otherwise: what becomes of the writes that were lost, and who pays for it.
+"""Counterfactual runs: change one step, then report the fate of its lost writes and any side effects.
 
-Holds:    everything else is as it was: every other step at its time, every choice as it was taken. What waits for the
-          step that is changed waits for the last of what stands in its place.
+Holds:    every other step keeps its time, and every choice its value. A step that waits for the changed step waits for
+          the last of its replacements.
 Units:    microseconds of simulated time.
 """
 
@@ -29,11 +29,11 @@ from failsim.scenario.model import After, At, Do, Fault, Scenario, Script, Step
 from failsim.shells.detect import shell_for
 
 OF_STEPS = ("step", "quorum-slow", "for")
-"""The choices of a step's own, which have its number in their name."""
+"""Prefixes of the choices that belong to a step and have its number in their name."""
 
 
 class Change(msgspec.Struct, frozen=True, kw_only=True):
-    """What is done otherwise. `at`: the step's time. `before`, `after`: commands around it. `instead`: in its place."""
+    """A change to one step. `at`: its time. `before`, `after`: added commands. `instead`: replacement commands."""
 
     node: str | None = None
     at: int | None = None
@@ -52,15 +52,15 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def steps(self) -> int:
-        """How many steps stand in the place of one."""
+        """The number of steps that replace the original one."""
         return len(self.before) + (len(self.instead) or 1) + len(self.after)
 
 
 class Came(msgspec.Struct, frozen=True):
-    """What a change comes to. `fate`: kept, or superseded by a later write. `costs`: what fares worse than it did.
+    """The result of a change that helps. `fate`: kept, or superseded by a later write.
 
-    A cost is another step, by its label or command, or a resource that is Online at the end no more, with its state.
-    `stops`: whether there is such a resource.
+    `costs`: the other steps that now fare worse (by label or command), and the resources that no longer end Online
+    (with their state). `stops`: whether there is such a resource.
     """
 
     fate: Fate
@@ -69,9 +69,9 @@ class Came(msgspec.Struct, frozen=True):
 
 
 class Verified(msgspec.Struct, frozen=True, kw_only=True):
-    """How far a change has been followed beyond its run, through every schedule of the scenario.
+    """The extent to which a change was verified in the scenario's other schedules.
 
-    `breaks`: what is otherwise in the first schedule in which the writes are not kept; None where none was found.
+    `breaks`: the deviations of the first schedule in which the writes are not kept; None if none was found.
     """
 
     schedules: int
@@ -84,13 +84,12 @@ class Verified(msgspec.Struct, frozen=True, kw_only=True):
         return self.complete and self.breaks is None
 
     def to_json(self) -> dict[str, Any]:
-        """The extent as a document."""
         breaks = None if self.breaks is None else list(self.breaks)
         return {"schedules": self.schedules, "complete": self.complete, "breaks": breaks}
 
 
 class Repeated(Baseline):
-    """A run that can be had again: its verdict, and the scenario with what was open decided as the run took it."""
+    """A reproducible run: its verdict, and its scenario with the open choices fixed as the run made them."""
 
     def __init__(
         self, scenario: Scenario, verdict: Verdict, taken: dict[str, int], policy: Policy | None, until: int | None
@@ -100,7 +99,7 @@ class Repeated(Baseline):
         self.open = self.scenario if scenario.choices else scenario
 
     def losses(self) -> dict[int, list[WriteVerdict]]:
-        """What is lost or stranded, by the number of its step from 0."""
+        """Return the lost or stranded writes by step, from 0."""
         found: dict[int, list[WriteVerdict]] = {}
         for write in self.verdict.writes:
             if write.fate in GONE:
@@ -109,7 +108,7 @@ class Repeated(Baseline):
 
 
 class Case:
-    """A step of a run, some of whose writes did not come through, and the run again with something changed."""
+    """A step that lost writes, on which changes can be tried."""
 
     def __init__(self, run: Repeated, lost: Sequence[WriteVerdict]) -> None:
         self.run, self.verdict, self.lost = run, run.verdict, tuple(lost)
@@ -133,7 +132,7 @@ class Case:
         return reading.commands[reading.writes[write.id][1].command]
 
     def came(self, change: Change) -> Came | None:
-        """What the change comes to; None where it does not help."""
+        """Rerun with the change applied. Return None if it does not help."""
         self.runs += 1
         trial = self.run.trial(self.made(change, self.run.scenario), change.policy)
         again = trial.verdict
@@ -145,7 +144,7 @@ class Case:
         return Came(fate, (*self._others.worse_in(others, self.run.scenario), *down), stops=bool(down))
 
     def verified(self, change: Change, at_most: int) -> Verified:
-        """Whether the change keeps the writes in every schedule of the scenario, or in so many of them."""
+        """Check whether the change keeps the writes in every schedule, up to `at_most` schedules."""
         made = self.made(change, self.run.open)
         search = Search(made, policy=change.policy or self.run.policy, until=self.run.until)
         done, accounts = 0, Accounts()
@@ -158,15 +157,16 @@ class Case:
         return Verified(schedules=done, complete=not (search.left or search.reasons or accounts.unresolved))
 
     def _refused(self, again: Verdict, change: Change) -> bool:
-        """Whether one of the commands that the change adds was refused: then it is no part of the cure."""
+        """Return whether a command that the change adds was refused, which disqualifies the change."""
         added = [*change.before, *(change.instead or (None,)), *change.after]
         typed = {self.index + number for number, line in enumerate(added, 1) if isinstance(line, str)}
         return any(each.error is not None and each.step in typed for each in again.reading.commands.values())
 
     def _fate(self, again: Verdict, steps: int) -> Fate | None:
-        """What becomes of what was lost; None where not all of it comes through, or less of the rest than before.
+        """Return the new fate of the lost writes; None unless all survive, along with the step's writes that did
+        before.
 
-        A key is deleted with what is below it there: of that, some may have had no like.
+        Deleting a key deletes what is below it on that node, so some original writes may have no counterpart.
         """
         made: dict[Place, WriteVerdict] = {}
         deleted: list[str] = []
@@ -184,7 +184,7 @@ class Case:
     # --- the procedure with the change made
 
     def made(self, change: Change, scenario: Scenario) -> Scenario:
-        """The scenario with the change made; what was to come after the step comes when it came."""
+        """Return the scenario with the change applied. The following step keeps its original time."""
         steps = list(scenario.steps)
         step = steps[self.index]
         label = step.label
@@ -211,14 +211,14 @@ class Case:
         return replace(step, act=replace(step.act, node=node))
 
     def at_its_time(self, index: int) -> Step:
-        """The step at the time at which it was taken, if it was taken in relation to the one before."""
+        """Return the step with a relative time replaced by the absolute time at which it ran."""
         step = self.run.scenario.steps[index]
         if isinstance(step.when, At):
             return step
         commands = (each.at for each in self.verdict.history if isinstance(each, events.Command))
         numbered = {each.step: each.at for each in self.verdict.history if isinstance(each, events.Command)}
         found = numbered.get(index + 1)
-        if found is None:  # a fault: as long after the step as it was to wait, at most until the next command
+        if found is None:  # a fault: after its delay, but no later than the next command
             delay = step.when.delay
             assert isinstance(delay, int)
             found = min((at for at in commands if at > self.when), default=self.when + delay)
@@ -237,7 +237,7 @@ class Case:
 
 
 class _Others:
-    """How the other steps fare in a run in which so many steps stand in the place of one."""
+    """The results of the other steps in a run where `steps` steps replace the one at `index`."""
 
     def __init__(self, verdict: Verdict, index: int, steps: int) -> None:
         self.bad: set[tuple[int, Place]] = set()
@@ -252,7 +252,7 @@ class _Others:
                 self.bad.add((number, place(write)))
 
     def worse_in(self, again: _Others, scenario: Scenario) -> tuple[str, ...]:
-        """Whose writes come through no more, or are not made."""
+        """Return the names of the steps whose writes no longer survive, or are no longer made."""
         worse = {number for number, _ in again.bad - self.bad} | (self.made - again.made)
         steps = (scenario.steps[number] for number in sorted(worse))
         return tuple(dict.fromkeys(_name_of(step) for step in steps))
@@ -272,7 +272,7 @@ def _name_of(step: Step) -> str:
 
 
 def _as_it_was(scenario: Scenario, taken: dict[str, int]) -> Scenario:
-    """The scenario with every window of a step at the time that the run took: steps that come in between move none."""
+    """Return the scenario with each step's window fixed as in the run, so that inserted steps do not shift it."""
     steps = []
     for number, step in enumerate(scenario.steps, 1):
         when, act = step.when, step.act

@@ -1,4 +1,4 @@
-"""The changes that `--fix` tries, the least disruptive first. `failsim.explore.repair.equivalence` decides which are safe."""
+"""The changes that `--fix` tries, the least disruptive first. `equivalence` decides which are safe."""
 
 from __future__ import annotations
 

@@ -26,16 +26,19 @@ _PLAIN = re.compile(r"(?:[^$(]|\$(?!_\b|PSItem\b|args\b|PS[A-Z])\w+(?![\w:.\[]))
 """An argument whose variables only need `$using:`."""
 
 _STATEMENT_START = re.compile(r"(?:\A|[\n;{])[ \t]*((?:\$null\s*=\s*)?)\Z", re.IGNORECASE)
+"""The text before a command that starts a statement, such as `; ` or `{ $null = `."""
 _ASSIGNMENT_START = re.compile(r"(?:\A|[\n;{])[ \t]*((?:\$\w+\s*=\s*)?)\Z")
 _NAMES = r"(?:\$\w+(?:\.\w+)*|\w[\w.-]*|'[^']*'|\"[^\"]*\")"
 _COMPUTERS = re.compile(
     rf"\b(?:Invoke-Command|icm)\s+(?:[^{{]*?-(?:Comp\w*|Cn)\s+)?({_NAMES}(?:\s*,\s*{_NAMES})*)(?=\s)", re.I
 )
+"""The computer names in a call such as `Invoke-Command -ComputerName A, B {`."""
 _REMOTE_REG = re.compile(rf"{REMOTE.pattern}[^{{]*\{{[^}}]*\breg\b", re.IGNORECASE)
 _NAMED_BLOCK = re.compile(r"\s*\$(\w+)\s*=\s*\{")
 _SESSION = re.compile(r"-Session\s+", re.IGNORECASE)
 _WHAT_IF = re.compile(r"-WhatIf:(\$[\w:]+)", re.IGNORECASE)
 _CHAINED = re.compile(r"(?P<edit>(?:[^\"&|]|\"[^\"]*\"|(?<=>)&)*?)\s*(?P<by>\|\||&&)\s*(?P<rest>.*)")
+"""A batch line split at its first unquoted `||` or `&&`, as in `reg add ... || exit /b 1`."""
 
 
 def _command_on(text: str, line: int, names: re.Pattern[str]) -> tuple[Any, ...] | None:

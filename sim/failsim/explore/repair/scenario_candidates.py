@@ -22,13 +22,13 @@ from failsim.judge.write_record import ONLINE
 from failsim.scenario.model import At, Do, Scenario
 
 NEAR = 20
-"""So many of the nearest times are tried together with commands, and twice as many on another node."""
+"""This many of the nearest times are tried with added commands, and twice as many on another node."""
 
 
 def nearest(case: Case, change: Change, costs: tuple[str, ...], schedules: int = 0) -> Change:
-    """The change at the time nearest to the step's own at which it still keeps the writes, to the microsecond.
+    """Bisect for the time nearest to the step's own at which the change still keeps the writes, to the microsecond.
 
-    In this run; where `schedules` is given, in so many of them as well.
+    It is tested in this run and, if `schedules` is given, in up to that many schedules.
     """
     assert change.at is not None
     bad, good = case.when, change.at
@@ -43,11 +43,11 @@ def nearest(case: Case, change: Change, costs: tuple[str, ...], schedules: int =
     return replace(change, at=good)
 
 
-# --- what is tried ----------------------------------------------------------------------------------------------
+# --- candidates ---
 
 
 def changes(case: Case) -> Iterator[Change]:
-    """Every change that is tried, the smallest first."""
+    """Yield every candidate change, smallest first."""
     nodes, times = other_nodes(case), other_times(case)
     around = [change for change in commands_around(case) if change.size]
     yield from nodes
@@ -61,7 +61,7 @@ def changes(case: Case) -> Iterator[Change]:
 
 
 def other_nodes(case: Case) -> list[Change]:
-    """The nodes where the step might have been taken instead; none for what an application does."""
+    """Return the other nodes on which the step could run; none for an application's step."""
     act = case.step.act
     if not isinstance(act, Do) or any(_machine(each.request) for each in act.commands):
         return []
@@ -69,7 +69,7 @@ def other_nodes(case: Case) -> list[Change]:
 
 
 def other_times(case: Case) -> list[Change]:
-    """One time in each interval between two instants at which something happened, the nearest interval first."""
+    """Return one time in each interval between two events, nearest interval first."""
     happened = {event.at for event in case.verdict.history} | set(_borders(case.run.open))
     instants = sorted({0, *happened} - {case.when})
     found = []
@@ -83,17 +83,17 @@ def other_times(case: Case) -> list[Change]:
 
 
 def _borders(scenario: Scenario) -> Iterator[int]:
-    """Where the windows of its steps begin and end: beyond them, something is over in every schedule."""
+    """Yield the ends of the steps' windows. Past a window's end, its step has happened in every schedule."""
     for step in scenario.steps:
         if isinstance(step.when, At) and isinstance(step.when.time, Window):
             yield from (step.when.time.low, step.when.time.high)
 
 
 def commands_around(case: Case, node: str | None = None) -> Iterator[Change]:
-    """Commands before and after the step, when it is taken on a node (None: where it was), the fewest first.
+    """Yield changes that add commands before and after the step on `node` (None: its own node), fewest first.
 
-    They are those that bring its resources online there, make them save, or make their checkpoints anew; for what is in
-    the cluster database, those that make a node save it.
+    The commands bring its resources online there, make them save, or recreate their checkpoints. For a key in the
+    cluster database, they make a node save the database.
     """
     found = [Change(node=node, before=before, after=after) for before, after in _around(case, node)]
     yield from sorted(dict.fromkeys(found), key=lambda change: change.size)
@@ -123,7 +123,7 @@ def _around(case: Case, node: str | None) -> Iterator[tuple[tuple[str, ...], tup
 
 
 def commands_later(case: Case) -> Iterator[Change]:
-    """Commands around the step, and that at another time: the last resort, where each alone does not help."""
+    """Yield added commands combined with another time: the last resort if neither helps alone."""
     nodes = (None, *(change.node for change in other_nodes(case)))
     around = [change for node in nodes for change in commands_around(case, node) if change.before or change.after]
     short = [change for change in around if len(change.before) + len(change.after) <= 2]
@@ -131,7 +131,7 @@ def commands_later(case: Case) -> Iterator[Change]:
 
 
 def settings(case: Case) -> Iterator[Change]:
-    """Another product: an engine that saves when this one does not, or a restore that keeps what is local."""
+    """Yield changed cluster settings: an additional save trigger, or a restore that keeps local values."""
     obliged = case.run.scenario.cluster.obligations
     for switch in ("saves_on_change", "saves_on_offline", "saves_on_failure"):
         if not getattr(obliged, switch):
@@ -140,16 +140,16 @@ def settings(case: Case) -> Iterator[Change]:
 
 
 def _machine(request: Any) -> bool:
-    """Whether the command names a machine by itself."""
+    """Return whether the command names its target machine itself."""
     target = getattr(request, "target", None)
     return getattr(target, "node", None) is not None
 
 
-# --- what is said -----------------------------------------------------------------------------------------------
+# --- descriptions ---
 
 
 def sentence(case: Case, change: Change, costs: tuple[str, ...]) -> str:
-    """The change in words, which go on from 'would have been kept'."""
+    """Describe the change as a phrase that follows 'would have been kept'."""
     said = []
     if change.node is not None:
         said.append(f"if made on {change.node} instead of {case.lost[0].node}")
@@ -173,7 +173,7 @@ def sentence(case: Case, change: Change, costs: tuple[str, ...]) -> str:
 
 
 def _border(verdict: Verdict, at: int, later: bool) -> str:
-    """What happens at the border, which is why it matters."""
+    """Describe the event at the time boundary, which explains why the time matters."""
     near = (event for event in verdict.history if event.at in ((at - 1, at) if later else (at, at + 1)))
     told = [words for event in near if (words := _happening(event)) is not None]
     return f" ({'after' if later else 'before'} {told[-1 if later else 0]})" if told else ""

@@ -1,4 +1,4 @@
-"""The accounts of many schedules as one: what is unresolved or assumed in any, and what none of them reaches."""
+"""Accounts merged over many schedules: entries unresolved or assumed in any, and commands that none reaches."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class Accounts(Struct):
 
 
 def distinct(entries: Iterable[Entry]) -> tuple[Entry, ...]:
-    """The entries without those that read like an earlier one."""
+    """Return the entries without those that have the same description as an earlier one."""
     found: dict[str, Entry] = {}
     for entry in entries:
         found.setdefault(not_run(entry), entry)

@@ -1,6 +1,6 @@
-"""What a schedule does otherwise than the run without a seed, in words: its choices that are not the first option.
+"""Descriptions of how a schedule deviates from the default (unseeded) run.
 
-Holds:   each choice that the run takes is told, in the order in which it was made; one of an unknown kind by its name.
+Holds:   every non-default choice is described, in the order it was made. One of an unknown kind is shown by name.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from failsim.scenario.model import App, At, Do, Fault, FaultKind, Scenario, Scri
 
 
 def told(scenario: Scenario, choices: Mapping[str, int]) -> tuple[str, ...]:
-    """A line for each choice that somebody would notice."""
+    """Return a line for each choice with a visible effect."""
     return tuple(_lines(scenario, choices))
 
 

@@ -1,7 +1,7 @@
-"""Who runs the batches of a sweep: this process, a pool of processes on this machine, or a cluster of machines.
+"""Executors for the batches of a sweep: a local process pool, or a Dask cluster.
 
-Anything that is a `concurrent.futures.Executor` will do. Our own pool is spawned, never forked, so that it is the same
-on every system; its processes leave Ctrl-C to the sweep and end with it, whatever becomes of it.
+Any `concurrent.futures.Executor` works. The local pool uses spawn, never fork, so it behaves the same on every system.
+Its workers ignore Ctrl-C and exit with the parent, however that ends.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ MOST_ON_WINDOWS = 61
 
 
 def cores() -> int:
-    """The processors that this process may use."""
+    """Return the number of processors that this process may use."""
     if hasattr(os, "sched_getaffinity"):
         return len(os.sched_getaffinity(0))
     return os.cpu_count() or 1
@@ -33,7 +33,7 @@ def cores() -> int:
 
 @contextmanager
 def processes(jobs: int) -> Iterator[Executor]:
-    """A pool of so many processes. Where the sweep is left in a hurry, they are ended, whatever they are at."""
+    """Provide a pool of `jobs` processes. On any exception, including Ctrl-C, they are terminated at once."""
     if sys.platform == "win32":
         jobs = min(jobs, MOST_ON_WINDOWS)
     before = set(multiprocessing.active_children())
@@ -44,7 +44,7 @@ def processes(jobs: int) -> Iterator[Executor]:
     try:
         yield pool
     except BaseException:
-        pool.shutdown(wait=False)  # cancelling as well breaks its own thread where a process is gone (CPython 3.11)
+        pool.shutdown(wait=False)  # cancel_futures would crash its thread if a worker is gone (CPython 3.11)
         for process in set(multiprocessing.active_children()) - before:
             process.terminate()
         raise
@@ -53,7 +53,7 @@ def processes(jobs: int) -> Iterator[Executor]:
 
 @contextmanager
 def _interrupts_held() -> Iterator[None]:
-    """Ctrl-C waits; a process that is started meanwhile never has it, not even before it can say that it would not."""
+    """Block SIGINT, so that a new worker cannot receive it before it has set it to be ignored."""
     if not hasattr(signal, "pthread_sigmask"):
         yield
         return
@@ -65,7 +65,7 @@ def _interrupts_held() -> Iterator[None]:
 
 
 def _begin() -> None:
-    """A process of the pool begins."""
+    """Initialize a worker process."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # the terminal sends Ctrl-C to all; the sweep decides what it means
     threading.Thread(target=_end_with_parent, daemon=True).start()
 
@@ -78,21 +78,21 @@ def _end_with_parent() -> None:
 
 
 class DaskError(ValueError):
-    """No Dask, or none that answers: one line for the user."""
+    """Dask is not installed or not reachable. The message is one line for the user."""
 
 
 @contextmanager
 def dask(address: str) -> Iterator[tuple[Executor, int]]:
-    """The workers of a Dask cluster, and how many runs they make at once. Raises DaskError.
+    """Provide an executor for a Dask cluster, and its number of cores. Raises DaskError.
 
-    failsim must be installed there. A batch whose worker dies is given to another.
+    failsim must be installed on the workers. If a worker dies, another one takes its batch.
     """
     try:
         from distributed import Client  # noqa: PLC0415 - heavy, and an extra
     except ImportError:
         raise DaskError("Dask is not installed; run 'python -m pip install dask distributed'") from None
     for name in ("distributed", "tornado"):
-        logging.getLogger(name).setLevel(logging.CRITICAL)  # a cluster that shrinks is no news for who sweeps
+        logging.getLogger(name).setLevel(logging.CRITICAL)  # lost workers need not concern the user
     try:
         client = Client(address, timeout=PATIENCE)
     except (OSError, ValueError, TypeError) as error:

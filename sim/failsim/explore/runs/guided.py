@@ -1,13 +1,13 @@
-"""Guided draws: the times of a run lie near one another, since it takes things that happen close together to go wrong.
+"""Guided sampling: bias a run's times toward each other, because most losses need nearly simultaneous events.
 
-A plain draw spreads steps and faults evenly over windows of minutes, so that a crash falls into the 200 ms of a save in
-one run of hundreds. Here two of three open times are moved: they lie behind another time of the same run (one in four:
-before it), at a distance whose magnitude is drawn evenly, so that some milliseconds are as likely as some minutes.
+Uniform sampling over windows of minutes puts a crash into the 200 ms of a save in one run of hundreds. Here two of
+three open times are moved to after another time of the run (one in four: before it). The distance is log-uniform, so
+milliseconds are as likely as minutes.
 
-Holds:   a function of scenario and seed, in integers alone, and one run a seed. Which faults strike, latencies, ties,
-         and times that are not moved are those of the plain draw with the same seed. A time lies within its window.
-Never:   an estimate of how often something happens: guided shares are those of the guide.
-Shown:   `python -m tests.quality.finding_power`: what it finds sooner than plain draws do, beside other ways.
+Holds:   one run per seed, determined by scenario and seed with integer arithmetic only. Which faults occur, latencies,
+ties and unmoved times match the uniform run with that seed. Every time stays in its window.
+Never:   a probability estimate, because the shares reflect the bias.
+Shown:   `python -m tests.quality.finding_power` compares it with uniform sampling and other methods.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ MAGNITUDES = range(10, 27)
 
 
 def guided(scenario: Scenario, seed: int, *, policy: Policy | None = None, until: int | None = None) -> Source:
-    """What decides the guided run of a seed. What the scenario pins stays pinned."""
+    """Return the choice source for a seed's guided run. Pinned choices keep their values."""
     latest = quiet_end(scenario, policy, until) if scenario.may else 0
     return Pinned({**_moved(scenario, seed, latest), **scenario.choices}, Seeded(seed))
 
@@ -50,7 +50,7 @@ def _moved(scenario: Scenario, seed: int, latest: int) -> dict[str, int]:
 
 
 def _open_times(scenario: Scenario, plain: Source, latest: int) -> dict[str, Window]:
-    """The windows of the steps and faults of this run that have a time of their own, by the names of their choices."""
+    """Return the windows of this run's absolutely timed steps and faults, by choice name."""
     found = {
         f"step/{number}/1": step.when.time
         for number, step in enumerate(scenario.steps, 1)
@@ -72,7 +72,7 @@ def _fixed_times(scenario: Scenario) -> list[int]:
 
 
 def _distance(seed: int, name: str) -> int:
-    """How far behind another time; below nought: before it. Now and then at the same instant."""
+    """Return a signed offset from another time, which is sometimes zero."""
     if _number(seed, name, "tie") % 16 == 0:
         return 0
     least = 1 << MAGNITUDES[_number(seed, name, "magnitude") % len(MAGNITUDES)]
@@ -81,5 +81,5 @@ def _distance(seed: int, name: str) -> int:
 
 
 def _number(seed: int, name: str, what: str) -> int:
-    """A number for this use of this seed and name, and for no other."""
+    """Return a pseudorandom number that is specific to this seed, name and purpose."""
     return int.from_bytes(blake2b(f"{seed}/{name}/{what}".encode(), digest_size=8).digest(), "big")

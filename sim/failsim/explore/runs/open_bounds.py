@@ -1,7 +1,7 @@
-"""What a scenario leaves open, by the names of choices: its windows of times, and when the faults of `may:` strike.
+"""The names of a scenario's open choices: its time windows, and the faults of `may:`.
 
-Holds:   a name that is not here is drawn in no schedule. The names of timers are those of kinds (`checkpoint_save`): a
-         choice adds whose it is and how many-th (`checkpoint_save/Spooler/00000001/1`), which only a schedule can tell.
+Holds:   no schedule draws a name that is not listed here. Timers are listed by kind (`checkpoint_save`); only a
+schedule has the full name, with subject and occurrence (`checkpoint_save/Spooler/00000001/1`).
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from failsim.scenario.model import At, Fault, Scenario
 
 
 def windows(scenario: Scenario) -> Iterator[tuple[str, Window]]:
-    """The times that the scenario leaves open, by the names of their choices without how many-th they are."""
+    """Yield the scenario's time windows, by choice name without the occurrence number."""
     for number, step in enumerate(scenario.steps, 1):
         act = step.act
         spans = {f"step/{number}": step.when.time if isinstance(step.when, At) else step.when.delay}
@@ -26,19 +26,19 @@ def windows(scenario: Scenario) -> Iterator[tuple[str, Window]]:
 
 
 def strikes(scenario: Scenario) -> Iterator[str]:
-    """The choices of when a fault of `may:` strikes."""
+    """Yield the names of the choices of when each `may:` fault occurs."""
     for number, may in enumerate(scenario.may, 1):
         yield from (f"may/{number}/at/{count}" for count in range(1, may.at_most + 1))
 
 
 def faults(scenario: Scenario) -> Iterator[str]:
-    """The choices of whether a fault of `may:` strikes."""
+    """Yield the names of the choices of whether each `may:` fault occurs."""
     for number, may in enumerate(scenario.may, 1):
         yield from (f"may/{number}/{count}" for count in range(1, may.at_most + 1))
 
 
 def named(scenario: Scenario, name: str) -> str:
-    """The choice that somebody means: `edit` or `step/1` is when that step happens."""
+    """Resolve a user's name for a choice: the label `edit` or `step/1` means the time of that step."""
     for number, step in enumerate(scenario.steps, 1):
         if name in (step.label, f"step/{number}", f"step {number}"):
             return f"step/{number}/1"
@@ -53,7 +53,7 @@ def is_open(scenario: Scenario, choice: str) -> bool:
 
 
 def told(scenario: Scenario) -> tuple[str, ...]:
-    """What is open, as one would name it: a step by its label if it has one."""
+    """Return the open choices as a user would name them, with labels for the steps that have one."""
     found = [name for name, _ in windows(scenario)]
     labels = {f"step/{number}": step.label for number, step in enumerate(scenario.steps, 1) if step.label is not None}
     return (*(labels.get(name, name) for name in found), *strikes(scenario))

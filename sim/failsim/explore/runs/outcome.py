@@ -1,7 +1,7 @@
-"""What a run comes to, as sweeps count it: fates and causes by label, anomalies, and expectations that fail.
+"""The outcome of a run: fates and causes by label, anomalies, and failed expectations.
 
-Holds:   equal outcomes are equal values, whatever the times in their runs; a run that breaks a rule of failsim itself
-         has an outcome too, which fails.
+Holds:   outcomes compare equal regardless of the times in their runs. A run with an internal error has a failing
+outcome.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ FORMER_BUG = "failsim broke a rule of its own, please report it"
 
 
 class Outcome(msgspec.Struct, frozen=True, array_like=True):
-    """What one run came to. `writes`: (label, fates, causes), each once and in the order in which they are declared."""
+    """The outcome of one run. `writes`: (label, fates, causes), without duplicates and in declaration order."""
 
     writes: tuple[tuple[str, tuple[Fate, ...], tuple[Cause, ...]], ...] = ()
     anomalies: tuple[str, ...] = ()
@@ -32,10 +32,10 @@ class Outcome(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Batch(msgspec.Struct, frozen=True, array_like=True):
-    """What the seeds from `first` on came to: the number of its outcome in `outcomes` for each.
+    """The outcomes of consecutive seeds from `first`. `seeds`: for each, an index into `outcomes`.
 
-    `unresolved`: the unresolved commands, each with the first seed; None in folders that did not keep them.
-    `undecided` is unused, and holds its place in the records of older folders.
+    `unresolved`: the unresolved commands, each with its first seed; None in journals that did not store them.
+    `undecided` is unused, and keeps its position for older journals.
     """
 
     first: int
@@ -55,9 +55,9 @@ class Batch(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Work(msgspec.Struct, frozen=True):
-    """What a sweep runs, seed after seed; it travels to other processes and machines.
+    """The input of a sweep, which is sent to workers.
 
-    `guided`: the seeds draw as `failsim.explore.runs.guided` says, and their runs tell none: not `run --seed`'s.
+    `guided`: use `failsim.explore.runs.guided`. Such runs differ from `run --seed`, so they report no seed.
     """
 
     scenario: Scenario
@@ -73,7 +73,7 @@ class Work(msgspec.Struct, frozen=True):
         return tell(self.scenario, seed=seed, policy=self.policy, until=self.until)
 
     def token(self, seed: int) -> str:
-        """The replay token of the run of a seed; empty for one that broke failsim."""
+        """Return the replay token of a seed's run; empty after an internal error."""
         try:
             named = None if self.guided else seed
             return token(self.scenario, self.told(seed), seed=named, policy=self.policy, until=self.until)
@@ -81,11 +81,10 @@ class Work(msgspec.Struct, frozen=True):
             return ""
 
     def outcome(self, seed: int) -> Outcome:
-        """What the run of a seed comes to."""
         return self.judged(seed)[0]
 
     def judged(self, seed: int) -> tuple[Outcome, tuple[Entry, ...]]:
-        """The same, and its unresolved commands."""
+        """Return the outcome of a seed's run, and its unresolved commands."""
         try:
             told = self.told(seed)
             verdict = Verdict(told.history, monitor=told.monitor)
@@ -95,7 +94,6 @@ class Work(msgspec.Struct, frozen=True):
 
 
 def outcome(verdict: Verdict) -> Outcome:
-    """What a run came to."""
     writes = []
     for label, judged in verdict.fates.items():
         fates = {fate for fate, _ in judged}
@@ -106,7 +104,7 @@ def outcome(verdict: Verdict) -> Outcome:
 
 
 def run_batch(work: Work, first: int, end: int) -> Batch:
-    """Run the seeds from `first` up to `end`; what any executor is given to do."""
+    """Run the seeds from `first` up to `end`. This is the task that executors receive."""
     numbers: dict[Outcome, int] = {}
     unresolved: dict[Entry, int] = {}
     seeds = []

@@ -1,6 +1,6 @@
-"""A run as a scenario of its own: what was drawn stands there as if somebody had written it.
+"""Conversion of a run into a standalone scenario, with its choices written out.
 
-Windows of steps become times, faults of `may:` that struck become steps; what is left of the choices is pinned.
+Step windows become fixed times, `may:` faults that occurred become steps, and the remaining choices are pinned.
 """
 
 from __future__ import annotations
@@ -14,11 +14,11 @@ from failsim.scenario.times import format_time, parse_time
 Document = dict[str, Any]
 
 ALTERNATIVES = ("order/", "may/", "owner/", "brings-along/", "heartbeat-lost/", "no-vote/")
-"""How the names of choices begin that are no times."""
+"""Name prefixes of the choices that are not times."""
 
 
 def explicit(document: Document, choices: Mapping[str, int], until: int) -> Document:
-    """The document with what the run took written into it. `until`: when the run ended, if nothing says so."""
+    """Return the document with the run's choices written into it. `until`: the end time, unless it has one."""
     left = dict(choices)
     steps = [_step(step, number, left) for number, step in enumerate(document.get("steps", []), 1)]
     for number, may in enumerate(document.get("may", []), 1):
@@ -33,7 +33,7 @@ def explicit(document: Document, choices: Mapping[str, int], until: int) -> Docu
 
 
 def pinned(choices: Mapping[str, int]) -> Document:
-    """The choices as a document says them: times as times, alternatives as numbers."""
+    """Return the `choices:` section for these choices, with times formatted and alternatives as numbers."""
     shown = {
         name: each if name.startswith(ALTERNATIVES) and "/at/" not in name else format_time(each)
         for name, each in choices.items()
@@ -56,7 +56,7 @@ def _step(step: Document, number: int, choices: dict[str, int]) -> Document:
 
 
 def renumbered(document: Document, kept: list[int]) -> Document:
-    """The document with only these of its steps (from 0), in this order; choices about steps follow theirs."""
+    """Return the document with only these steps (from 0), in this order, and their choices renumbered."""
     steps = document["steps"]
     new = {old + 1: place for place, old in enumerate(kept, 1)}
     choices = {}
@@ -70,7 +70,7 @@ def renumbered(document: Document, kept: list[int]) -> Document:
 
 
 def _renamed(name: str, new: dict[int, int]) -> str | None:
-    """The name of a choice where steps have other numbers; None where its step is gone."""
+    """Renumber the step in a choice name such as `step/2/1` or `for/step 2/1`; None if the step was removed."""
     found = re.match(r"(order/RunStep/|step/|[a-z_-]+/step )(\d+)(/.*)\Z", name)
     if found is None:
         return name

@@ -1,6 +1,6 @@
-"""A run again: from its token, exactly, or as far as the model and the scenario still allow.
+"""Running a scenario, and replaying a token exactly or as closely as the current model and scenario allow.
 
-Holds:   `departure` is None only where the same happens, at the same times; else it names the first thing that is not.
+Holds:   `departure` is None only if the same events happen at the same times. Otherwise it names the first difference.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ from failsim.simulated.run import begun
 
 
 class Told(msgspec.Struct, frozen=True, kw_only=True):
-    """A run that is over: its history, the choices that were not the first option, where it left what was pinned.
+    """A finished run: its history, the monitor that judged it, and its non-default choices (`taken`).
 
-    `monitor` has judged it on the way.
+    `departure`: where it diverged from the pinned choices.
     """
 
     history: tuple[AnyEvent, ...]
@@ -45,7 +45,7 @@ def tell(
     pinned: Mapping[str, int] | None = None,
     naive: bool = False,
 ) -> Told:
-    """Run it. `pinned` is what the source is said to take, by default what the scenario pins."""
+    """Run the scenario to its end. `pinned`: the choices expected from `source`, by default the scenario's own."""
     running = begun(scenario, seed=seed, policy=policy, until=until, source=source, naive=naive, ledger=Monitor)
     history = running.finish()
     choices = running.world.choices
@@ -57,7 +57,7 @@ def tell(
 
 
 def monitor_of(world: World) -> Monitor:
-    """What judges a run as it goes."""
+    """Return the monitor that judges the run as it progresses."""
     monitor = world.recorder.ledger
     assert isinstance(monitor, Monitor), "an explored run is judged as it goes"
     return monitor
@@ -66,7 +66,7 @@ def monitor_of(world: World) -> Monitor:
 def recipe(
     scenario: Scenario, told: Told, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
 ) -> Recipe:
-    """How to repeat that run."""
+    """Return the data needed to replay a run."""
     return Recipe(
         file=scenario.file,
         sha256=scenario.sha256,
@@ -88,7 +88,7 @@ def token(
 
 
 def scenario_of(found: Recipe) -> Scenario:
-    """The scenario that a token means. Raises TokenError where its file is not there, and ScenarioError."""
+    """Return a recipe's scenario. Raises TokenError if its file is missing, and ScenarioError."""
     if found.scenario is not None:
         return found.scenario
     if not Path(found.file).is_file():
@@ -97,7 +97,7 @@ def scenario_of(found: Recipe) -> Scenario:
 
 
 def again(found: Recipe, scenario: Scenario) -> Told:
-    """The run that the recipe says, with this scenario. `departure`: the first thing that is not as it was."""
+    """Replay a recipe with this scenario. The result's `departure` names the first difference."""
     source = Pinned(found.choices)
     scenario = scenario if found.profile is None else scenario.under(found.profile)
     told = tell(scenario, seed=found.seed, policy=found.policy, until=found.until, source=source, pinned=found.choices)
@@ -109,19 +109,19 @@ def again(found: Recipe, scenario: Scenario) -> Told:
 
 
 def _is_that(found: Recipe, history: tuple[AnyEvent, ...]) -> bool:
-    """Whether the same happened as the token says. The first tokens have the digest of every word of a history."""
+    """Return whether the history matches the token's digest. The oldest tokens hash the history's full text."""
     if facts_digest(history).startswith(found.history):
         return True
     return digest(_as_named(found, history)).startswith(found.history)
 
 
 def _as_named(found: Recipe, history: tuple[AnyEvent, ...]) -> tuple[AnyEvent, ...]:
-    """The history as it is where the scenario has the name that the token says: a file may be moved."""
+    """Return the history with the file name from the token, because the file may have been renamed."""
     begin = history[0]
     assert isinstance(begin, Begin), f"a history begins with {begin!r}"
     return (msgspec.structs.replace(begin, file=PureWindowsPath(found.file).name), *history[1:])
 
 
 def is_other(found: Recipe, scenario: Scenario) -> bool:
-    """Whether the scenario is not the one, to the byte, that the token was made of."""
+    """Return whether the scenario's bytes differ from those that the token was made from."""
     return not scenario.sha256.startswith(found.sha256)

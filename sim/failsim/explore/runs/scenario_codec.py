@@ -1,7 +1,7 @@
-"""A scenario as bytes, for one that has no file: its text where there is one, else its data, field by field.
+"""Serialization of a scenario that has no file: its text if it has one, else its fields.
 
-Only the types of the scenario's own model are ever made from bytes, by their names: bytes from a stranger are data.
-The order of names in registries is kept.
+Decoding creates only types of the scenario model, looked up by name, so untrusted bytes cannot run code. The order of
+names in registries is preserved.
 """
 
 from __future__ import annotations
@@ -24,16 +24,15 @@ RELEASED = {"ClusterPlan": 13, "Command": 3, "Expect": 5, "ResourcePlan": 10, "S
 
 
 class PackedError(ValueError):
-    """Bytes that are no scenario of this version."""
+    """The bytes are not a scenario of this version."""
 
 
 def pack_scenario(scenario: Scenario) -> bytes:
-    """The scenario as bytes."""
     return msgspec.msgpack.encode(scenario.text or _packed(scenario))
 
 
 def unpack_scenario(data: bytes) -> Scenario:
-    """The scenario that these bytes are. Raises PackedError."""
+    """Decode a scenario. Raises ScenarioDecodeError."""
     try:
         content = msgspec.msgpack.decode(data)
         found = loads(content) if isinstance(content, str) else _unpacked(content)
@@ -105,7 +104,7 @@ def _unpacked(value: Any) -> Any:
 
 
 def _struct(rest: list[Any]) -> Any:
-    """A struct. Fields that a later release added stand last, and take their defaults when older bytes lack them."""
+    """Decode a struct. Fields added in later releases come last, and take their defaults if they are missing."""
     kind = _types()[rest[0]]
     assert issubclass(kind, msgspec.Struct), f"{rest[0]} has no fields"
     return kind(**dict(zip(kind.__struct_fields__[: len(rest) - 1], map(_unpacked, rest[1:]), strict=True)))

@@ -1,12 +1,11 @@
-"""The replay token: a run in one word, short enough for an issue tracker.
+"""Replay tokens: a run encoded as one word, short enough for an issue tracker.
 
-`fs1-` and base64url of: a checksum, and (deflated, against a dictionary of failsim's own words) the scenario's path as
-given, the beginning of its digest, the policy and the end where the call changed them, the seed, the choices that were
-not the first option in the order in which they were made, and the beginning of the history's digest. A scenario
-without a file is inside: its text, or where it was built in Python, the scenario itself.
+A token is `fs1-` plus base64url of a checksum and a body that is deflated with a preset dictionary. The body has the
+scenario's path as given, prefixes of the scenario and history digests, any policy and end time overrides, the seed, and
+the non-default choices in order. A scenario without a file is embedded, as text or, if built in Python, as data.
 
-Holds:   the token says how to repeat a run and how to see that it was repeated; what it says is data, never code.
-Errors:  `TokenError`, one line, for what is no token: mistyped, cut off, of another version.
+Holds:   a token has enough to repeat a run and to verify the repetition. Its content is data, never code.
+Errors:  `TokenError` for a token that is mistyped, truncated, or of another version.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ from failsim.explore.runs.scenario_codec import PackedError, pack_scenario, unpa
 from failsim.scenario.model import Scenario
 
 VERSION = "fs1"
-"""The format's version. What changes below it (the dictionary too) needs another."""
+"""The format version. Any change to the encoding, including the dictionary, needs a new one."""
 
 WORDS = "\n".join(
     (
@@ -43,7 +42,7 @@ WORDS = "\n".join(
         "order/SaveOnChange/Spooler/1\norder/RunStep/1/1\nstep/1/1\nmay/1/1\nmay/1/at/1\nscenarios/.yaml",
     )
 )
-"""What tokens often hold, the likeliest last."""
+"""The deflate dictionary: strings that are common in tokens, the most likely last."""
 
 _SHAPE = re.compile(r"(fs[0-9]+)-([A-Za-z0-9_-]+)\Z")
 _LONGEST = 64 << 20
@@ -51,14 +50,14 @@ _DIGEST, _HISTORY, _CHECKSUM = 8, 6, 3
 
 
 class TokenError(ValueError):
-    """What is no token, or no token of this version: one line for the user."""
+    """The text is not a valid token of this version. The message is one line for the user."""
 
 
 class Recipe(msgspec.Struct, frozen=True, kw_only=True):
-    """How to repeat a run. `sha256` and `history` are the beginnings of digests, in hex.
+    """The data needed to replay a run. `sha256` and `history` are digest prefixes, in hex.
 
-    `scenario` is there where it has no file. `policy`, `profile`, `until` are None where they are the scenario's own;
-    `seed` is what the history tells, the choices decide.
+    `scenario` is set if it has no file. `policy`, `profile` and `until` are None unless they override the scenario.
+    `seed` is only reported in the history; `choices` determine the run.
     """
 
     file: str
@@ -88,7 +87,6 @@ class _Body(msgspec.Struct, array_like=True, omit_defaults=True, frozen=True):
 
 
 def pack(recipe: Recipe) -> str:
-    """The recipe as a token."""
     body = _Body(
         file=recipe.file,
         sha256=bytes.fromhex(recipe.sha256)[:_DIGEST],
@@ -107,7 +105,7 @@ def pack(recipe: Recipe) -> str:
 
 
 def unpack(token: str) -> Recipe:
-    """What the token says. White space in it is no part of it. Raises TokenError."""
+    """Decode a token, ignoring white space. Raises TokenError."""
     body = _body("".join(token.split()))
     names = body.names.split("\n") if body.names else []
     if len(names) != len(body.numbers):

@@ -1,6 +1,6 @@
-"""The exact 95 % interval of a share that was counted (Clopper and Pearson, Biometrika 26, 1934).
+"""The exact 95% binomial confidence interval (Clopper and Pearson, Biometrika 26, 1934).
 
-Holds:   whatever the true share is, in at least 95 of 100 sweeps the interval holds it; for 0 of n and n of n as well.
+Holds:   for any true share, the interval contains it in at least 95% of sweeps, including counts of 0 and of n.
 """
 
 from __future__ import annotations
@@ -8,11 +8,11 @@ from __future__ import annotations
 from math import exp, lgamma, log, log1p
 
 TAIL = 0.025
-"""What may lie beyond each end."""
+"""The probability in each tail."""
 
 
 def interval(count: int, runs: int) -> tuple[float, float]:
-    """The least and the greatest share with which `count` of `runs` is no surprise."""
+    """Return the lower and upper confidence limits for `count` out of `runs`."""
     assert 0 <= count <= runs, f"{count} of {runs}"
     low = 0.0 if count == 0 else _solved(count, runs - count + 1, TAIL)
     high = 1.0 if count == runs else _solved(count + 1, runs - count, 1 - TAIL)
@@ -20,7 +20,7 @@ def interval(count: int, runs: int) -> tuple[float, float]:
 
 
 def _solved(a: int, b: int, probability: float) -> float:
-    """The quantile of the beta distribution: its distribution function rises, so halving finds it."""
+    """Return a quantile of the beta distribution, by bisection."""
     low, high = 0.0, 1.0
     while True:
         middle = (low + high) / 2
@@ -43,7 +43,7 @@ def _beta(a: int, b: int, x: float) -> float:
 
 
 def _fraction(a: int, b: int, x: float) -> float:
-    """Its continued fraction (DLMF 8.17.22), from the front by Lentz's method."""
+    """Evaluate the continued fraction of the incomplete beta function (DLMF 8.17.22) by Lentz's method."""
     tiny = 1e-300
     c, d = 1.0, 1.0 / _not_zero(1.0 - (a + b) * x / (a + 1), tiny)
     found = d

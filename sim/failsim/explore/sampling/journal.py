@@ -1,10 +1,10 @@
-"""The record of a sweep in a folder: what has been run, so that a sweep that was stopped goes on.
+"""The append-only journal from which an interrupted sweep resumes.
 
-One file, only ever appended to, a line a batch: a checksum and JSON. The first line says what is swept.
+Each line has a checksum and JSON. The first line is the header, and each later one is a batch.
 
-Faults:  killed at any instant; power lost; two sweeps at once on one folder; the file cut or damaged anywhere.
-Holds:   a line counts whole or not at all, and a seed once: what is damaged or was not written is run again.
-Errors:  `RecordError`, one line, for the record of another sweep, and for a folder that cannot be used.
+Faults:  a kill at any instant; power loss; two concurrent sweeps in one folder; truncation or damage anywhere.
+Holds:   a line counts entirely or not at all, and each seed counts once. Damaged or missing batches are rerun.
+Errors:  `JournalError` for the journal of another sweep, or an unusable folder.
 """
 
 from __future__ import annotations
@@ -22,14 +22,14 @@ NAME = "sweep.log"
 
 
 class RecordError(ValueError):
-    """A folder that does not hold this sweep: one line for the user."""
+    """The folder is unusable or belongs to another sweep. The message is one line for the user."""
 
 
 class Heading(msgspec.Struct, frozen=True, kw_only=True):
-    """What is swept. `history` is the digest of seed 0's, which another failsim would not give.
+    """The identity of a sweep. `history`: the digest of seed 0's history, which detects a changed simulator.
 
-    `faults_until`: the latest fault of `may:` that is drawn, where the scenario does not say when a run ends.
-    `draws_votes`: whether a seed may draw who has no vote.
+    `faults_until`: the latest time drawn for a `may:` fault, if the scenario has no end time. `draws_votes`: whether a
+    seed may choose which node has no vote.
     """
 
     format: int = FORMAT
@@ -45,10 +45,10 @@ class Heading(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Record:
-    """The batches in a folder, which is made if need be. Raises RecordError.
+    """The batches stored in a folder, which is created if needed. Raises JournalError.
 
-    `former`: what the first folders have for the digest of seed 0's history. `scripted`: lines may be passed over, so
-    that a batch which does not say whether any were is run again.
+    `former`: the digest of seed 0's history as the oldest journals store it. `scripted`: lines may be skipped, so a
+              batch that does not record whether any were is rerun.
     """
 
     def __init__(self, folder: Path, heading: Heading, former: str = "", *, scripted: bool = False) -> None:
@@ -73,7 +73,6 @@ class Record:
                 self.batches.append(batch)
 
     def append(self, batch: Batch) -> None:
-        """Keep a batch."""
         self.batches.append(batch)
         self._append(msgspec.json.encode(batch))
 
@@ -92,7 +91,7 @@ class Record:
         data = b"\n" * self._torn + b"%08x %b\n" % (zlib.crc32(line), line)
         self._torn = False
         try:
-            with self.path.open("ab", buffering=0) as file:  # one write: the line is there whole, or cut, never mixed
+            with self.path.open("ab", buffering=0) as file:  # a single write may be truncated but never interleaved
                 file.write(data)
         except OSError as error:
             problem = f"{self.path}: cannot write: {error.strerror}; correct that, then run the sweep again"
@@ -119,7 +118,7 @@ class Record:
 
 
 def _whole(data: bytes) -> Iterator[bytes]:
-    """The lines whose checksum fits."""
+    """Yield the lines with a valid checksum."""
     for line in data.split(b"\n")[:-1]:
         checksum, _, content = line.partition(b" ")
         if checksum == b"%08x" % zlib.crc32(content):
@@ -131,7 +130,7 @@ def _overlap(one: Batch, other: Batch) -> bool:
 
 
 def _batch(line: bytes) -> Batch | None:
-    """A batch; None for a heading that two sweeps wrote at once."""
+    """Decode a batch. Return None for a duplicate header from a concurrent sweep."""
     try:
         return msgspec.json.decode(line, type=Batch)
     except msgspec.MsgspecError:

@@ -1,7 +1,7 @@
-"""Proposals of smaller scenarios, one kind a function: each takes a document and lists others, the boldest first.
+"""Shrink passes: each takes a document and returns smaller candidates, the most aggressive first.
 
-A proposal may be nonsense: the loader says so, and nobody asks again. What it must not do is to depend on anything but
-the document, so that shrinking is deterministic.
+A candidate may be invalid; the loader then rejects it. A pass must depend only on the document, so that shrinking is
+deterministic.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ Where = tuple[str | int, ...]
 Proposals = Callable[[Document], list[Document]]
 
 NICE = [f"{number}{unit}" for unit in ("s", "min") for number in (1, 2, 5, 10, 20, 30)]
-"""Times that people write."""
+"""Round times."""
 
 
 def without_runs_of_steps(document: Document) -> list[Document]:
-    """Half of the steps left out, a quarter, an eighth ... one."""
+    """Remove consecutive steps: half of them, a quarter, and so on down to one."""
     count = len(document["steps"])
     found: list[list[int]] = []
     size = count
@@ -34,7 +34,7 @@ def without_runs_of_steps(document: Document) -> list[Document]:
 
 
 def without_pairs_of_steps(document: Document) -> list[Document]:
-    """Two steps left out that only go together, such as a crash and the boot after it."""
+    """Remove two steps that can only go together, such as a crash and the boot after it."""
     count = len(document["steps"])
     return [
         renumbered(document, [each for each in range(count) if each not in (one, other)])
@@ -44,7 +44,7 @@ def without_pairs_of_steps(document: Document) -> list[Document]:
 
 
 def without_a_node(document: Document) -> list[Document]:
-    """A node left out wherever it is named, its steps with it; or another in its place."""
+    """Remove a node and its steps, or replace it with another node."""
     nodes = document["cluster"]["nodes"]
     found = []
     for node in reversed(nodes):
@@ -55,14 +55,14 @@ def without_a_node(document: Document) -> list[Document]:
 
 
 def without_anything(document: Document) -> list[Document]:
-    """Each entry of each map and list left out, the largest first."""
+    """Remove one entry of any map or list, largest first."""
     places = [place for place in _places(document, ()) if not (place[0] == "steps" and len(place) == 2)]
     places.sort(key=lambda place: (-_size(_at(document, place)), str(place)))
     return [_without(document, place) for place in places]
 
 
 def one_registry(document: Document) -> list[Document]:
-    """What one node has, for every node."""
+    """Give every node the registry of one node."""
     registry = document.get("registry") or {}
     return [
         {**document, "registry": {"all": {**registry.get("all", {}), **each}}}
@@ -72,7 +72,7 @@ def one_registry(document: Document) -> list[Document]:
 
 
 def one_command(document: Document) -> list[Document]:
-    """A step with one command of its several, and with fewer."""
+    """Reduce a step with several commands to one of them, or remove one."""
     found = []
     for number, step in enumerate(document["steps"]):
         commands = step.get("do")
@@ -86,7 +86,7 @@ def one_command(document: Document) -> list[Document]:
 
 
 def simple_times(document: Document) -> list[Document]:
-    """All steps at nice times at once, then each time nicer, then later steps pulled nearer."""
+    """Try round times for all steps at once, then for each time, then shorten the gaps between steps."""
     steps = document["steps"]
     found = []
     for gap in (10_000_000, 1_000_000):
@@ -118,7 +118,7 @@ def _nearer(document: Document) -> Iterator[Document]:
 
 
 def bounds(document: Document) -> list[Document]:
-    """A window as one of its ends."""
+    """Replace a window with one of its ends."""
     return [
         _with(document, place, end)
         for place in _places(document, ())
@@ -128,7 +128,7 @@ def bounds(document: Document) -> list[Document]:
 
 
 def simple_values(document: Document) -> list[Document]:
-    """Small numbers in registries and commands."""
+    """Use small numbers in registries and commands."""
     found = []
     for place in _places(document.get("registry") or {}, ("registry",)):
         value = _at(document, place)
@@ -144,7 +144,7 @@ def simple_values(document: Document) -> list[Document]:
 
 
 def in_order(document: Document) -> list[Document]:
-    """The steps in order of their times; what has none stays behind its predecessor."""
+    """Sort the steps by time. A step without a time stays after its predecessor."""
     blocks: list[tuple[int, list[int]]] = []
     for number, step in enumerate(document["steps"]):
         if _is_time(step.get("at")) or not blocks:
@@ -170,7 +170,7 @@ PASSES: tuple[Proposals, ...] = (
 
 
 def inversions(document: Document) -> int:
-    """How many steps stand behind one that is later."""
+    """Count the pairs of steps that are out of time order."""
     times = [parse_time(step["at"]) for step in document["steps"] if _is_time(step.get("at"))]
     return sum(after < before for place, after in enumerate(times) for before in times[:place])
 
@@ -186,7 +186,7 @@ def _is_time(value: Any) -> bool:
 
 
 def _nicer(text: str) -> list[str]:
-    """Nice times, then this one rounded to fewer units."""
+    """Return standard round times, then this time rounded to coarser units."""
     time = parse_time(text)
     rounded = [
         format_time(each)
@@ -206,7 +206,7 @@ def _names(step: Document, node: str) -> bool:
 
 
 def _renamed(value: Any, old: str, new: str) -> Any:
-    """The value with one node's name for another's; entries that fall together stand once."""
+    """Replace one node name with another throughout, dropping the resulting duplicates."""
     if isinstance(value, dict):
         return {_renamed(key, old, new): _renamed(each, old, new) for key, each in value.items()}
     if isinstance(value, list):
@@ -227,7 +227,7 @@ def _without_name(value: Any, name: str | None) -> Any:
 
 
 def _places(value: Any, above: Where) -> list[Where]:
-    """Every entry of every map and list below."""
+    """Return the path of every entry in every nested map and list."""
     entries: list[tuple[str | int, Any]]
     if isinstance(value, dict):
         entries = list(value.items())

@@ -1,4 +1,4 @@
-"""What a smaller scenario must still show: a write's fate and cause, an expectation that fails, or an anomaly."""
+"""Shrink targets: the write outcome, failed expectation or anomaly that a smaller scenario must preserve."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ from failsim.judge.monitor import Monitor
 from failsim.judge.verdict import Verdict
 
 Expected = dict[str, Any]
-"""What stands under `expect:`."""
+"""The content of `expect:`."""
 
 
 class ShrinkError(ValueError):
-    """There is nothing to make smaller, or no way to: one line for the user."""
+    """There is nothing to shrink, or shrinking is impossible. The message is one line for the user."""
 
 
 class LostWrite(msgspec.Struct, frozen=True):
-    """A write of the label has this fate and this cause (`Fate` of any kind: the user may choose a kept one)."""
+    """A labelled write with this fate and cause. The user may choose any fate, including kept."""
 
     label: str
     fate: Fate
@@ -36,7 +36,7 @@ class LostWrite(msgspec.Struct, frozen=True):
         return f"The write '{self.label}' is {self.fate}{f' ({self.cause})' if self.cause else ''}"
 
     def expected(self, verdict: Verdict) -> Expected:
-        """What the scenario expects, so that it holds in this run of it."""
+        """Return an `expect:` section that this run satisfies."""
         judged = verdict.fates[self.label]
         fates = [str(fate) for fate in dict.fromkeys(fate for fate, _ in judged)]
         causes = [str(cause) for cause in dict.fromkeys(cause for _, cause in judged) if cause is not None]
@@ -45,13 +45,13 @@ class LostWrite(msgspec.Struct, frozen=True):
         return {"writes": {self.label: {"fate": _one(fates), "cause": _one(causes)}}}
 
     def story(self, verdict: Verdict) -> tuple[str, ...]:
-        """What became of the write."""
+        """Return the explanation of the write's fate."""
         writes = [each for each in verdict.writes[self.label] if (each.fate, each.cause) == (self.fate, self.cause)]
         return tuple(writes[0].why)
 
 
 class Failure(msgspec.Struct, frozen=True):
-    """An expectation fails with these words; `stated` is what the scenario expects."""
+    """An expectation that fails with this message. `stated`: the scenario's `expect:` section."""
 
     line: str
     stated: dict[str, Any]
@@ -66,16 +66,16 @@ class Failure(msgspec.Struct, frozen=True):
         return f"An expectation fails: {self.line}"
 
     def expected(self, _: Verdict) -> Expected:
-        """Nothing but what the scenario says already."""
+        """Add nothing to the scenario's own expectations."""
         return {}
 
     def story(self, verdict: Verdict) -> tuple[str, ...]:
-        """What became of the first write that went wrong."""
+        """Return the explanation of the first write that went wrong."""
         return _first_story(verdict)
 
 
 class Anomalous(msgspec.Struct, frozen=True):
-    """The run has this anomaly, and none but of these kinds."""
+    """An anomaly of `kind`, in a run whose anomalies are all among `kinds`."""
 
     kind: AnomalyKind
     kinds: tuple[AnomalyKind, ...]
@@ -91,11 +91,11 @@ class Anomalous(msgspec.Struct, frozen=True):
         return f"The run has a {self.kind} anomaly"
 
     def expected(self, verdict: Verdict) -> Expected:
-        """What the scenario expects, so that it holds in this run of it."""
+        """Return an `expect:` section that this run satisfies."""
         return {"anomalies": sorted({str(each.kind) for each in verdict.anomalies})}
 
     def story(self, verdict: Verdict) -> tuple[str, ...]:
-        """What became of the first write that went wrong."""
+        """Return the explanation of the first write that went wrong."""
         return _first_story(verdict)
 
 
@@ -109,10 +109,10 @@ def step_of(verdict: Verdict, write: int) -> int:
 
 
 def chosen(verdict: Verdict, stated: dict[str, Any], write: str | None) -> tuple[Target, int | None]:
-    """What to keep, and the step (from 0) of the write that it is about, to be labelled if it is not.
+    """Return the target, and the step (from 0) of its write if that may still need a label. Raises ShrinkError.
 
-    `write`: a label or an id. Without it, the first of: an expectation that fails, a write that the scenario expects to
-    be lost or stranded, an anomaly that it expects, any other lost write, any other anomaly. Raises ShrinkError.
+    `write`: a label or an id. The default is the first of: a failed expectation, a write expected to be lost or
+    stranded, an expected anomaly, any other lost write, any other anomaly.
     """
     if write is not None:
         return _named(verdict, write)
