@@ -174,7 +174,7 @@ def find(word: str, known: Iterable[str]) -> str | None:
 
 
 def has_wildcards(text: str) -> bool:
-    """Whether PowerShell may take a name for a pattern (about_Wildcards)."""
+    """Return whether PowerShell may take a name for a pattern (about_Wildcards)."""
     return any(mark in text for mark in "*?[")
 
 

@@ -128,7 +128,7 @@ def _resolve(cmdlet: Cmdlet, argument: Argument) -> str:
 
 
 def _switch_value(cmdlet: Cmdlet, parameter: str, argument: Argument) -> Any:
-    """Whether a switch is on. For a cmdlet, `$null` turns it on. Raises BindingError."""
+    """Return whether a switch is on. For a cmdlet, `$null` turns it on. Raises BindingError."""
     value = argument.value
     if value is NO_VALUE or value is None:
         return True
@@ -162,5 +162,5 @@ def _put(bound: Bound, cmdlet: Cmdlet, parameter: str, argument: Argument) -> No
 
 
 def is_modelled(cmdlet: Cmdlet, parameter: str) -> bool:
-    """Whether the effect of this parameter is modelled, or certainly irrelevant."""
+    """Return whether the effect of this parameter is modelled, or certainly irrelevant."""
     return parameter in cmdlet.modelled or parameter in COMMON.values() or parameter in COMMON_SWITCHES.values()

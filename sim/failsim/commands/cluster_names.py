@@ -15,13 +15,13 @@ NAME_IT = "set 'name' under 'cluster' in the cluster file, and check each cluste
 
 
 def is_certainly_this(name: str, names: Names) -> bool:
-    """Whether a name leads to the simulated cluster: no name, its own, or that of a node or a Network Name."""
+    """Return whether a name leads to the simulated cluster: no name, its own, or that of a node or a Network Name."""
     own = (PLACEHOLDER, names.cluster or PLACEHOLDER)
     return not name or name.lower() in HERE or names.machine(name) is not None or any(same(name, each) for each in own)
 
 
 def same(one: str, other: str) -> bool:
-    """Whether two names are the same, with or without a domain."""
+    """Return whether two names are the same, with or without a domain."""
     if "." in one and "." in other:
         return one.lower() == other.lower()
     return one.partition(".")[0].lower() == other.partition(".")[0].lower()

@@ -272,8 +272,8 @@ def cmdlet(word: Word) -> str:
 
 def _pipeline(line: str) -> list[_Call]:
     """Parse a line into commands with their arguments. Raises CommandError."""
-    from failsim.syntax.errors import SyntaxProblem  # noqa: PLC0415 - as above
-    from failsim.syntax.powershell.parser import read  # noqa: PLC0415 - only where there is a cmdlet
+    from failsim.syntax.errors import SyntaxProblem  # noqa: PLC0415 - imported only for a cmdlet
+    from failsim.syntax.powershell.parser import read  # noqa: PLC0415 - as above
 
     try:
         _, _, parameters, blocks, body, *_ = read(line)
@@ -293,7 +293,7 @@ def _pipeline(line: str) -> list[_Call]:
 
 
 def program_words(line: str) -> list[Word]:
-    """The words that PowerShell passes to a program, from a line such as `& reg add 'KEY'`. Raises CommandError."""
+    """Return the words that PowerShell passes to a program in `& reg add 'KEY'`. Raises CommandError."""
     call, *others = _pipeline(line)
     if others or any(each.name for each in call.arguments):
         raise MoreError(f"this program call {_NEEDS_SCRIPT}", call.name.offset)
@@ -365,7 +365,7 @@ _LISTS = ("Owners", "ComputerName", "Value", "Property")
 
 
 def _given(call: _Call, piped: Argument | None = None) -> Given:
-    """The arguments of a plain line by parameter. A switch that is off is left out. Raises CommandError."""
+    """Return the arguments of a plain line by parameter. A switch that is off is left out. Raises CommandError."""
     name = cmdlet(call.name)
     entry = FOLLOWED[name]
     bound = bind(entry, call.arguments)
@@ -395,7 +395,7 @@ def _given(call: _Call, piped: Argument | None = None) -> Given:
 
 
 def _not_modelled(name: str, parameter: str, offset: int = 0) -> CommandError:
-    """The error for a parameter that the cmdlet's entry does not model."""
+    """Return the error for a parameter that the cmdlet's entry does not model."""
     entry = FOLLOWED[name]
     if entry.others is None:
         problem = f"-{parameter} of {name} is not supported{hint(parameter, entry.modelled)}"
@@ -779,5 +779,5 @@ def _data(given: Given) -> Value:
 
 
 def _parts(word: Word) -> list[Word]:
-    """The entries of a list: `1,2,0xff`."""
+    """Return the entries of a list: `1,2,0xff`."""
     return [Word(part.strip(), word.offset) for part in word.text.split(",") if part.strip()]

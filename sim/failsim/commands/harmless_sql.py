@@ -34,7 +34,7 @@ _REFUSED = _words("shutdown hadr availability openquery openrowset opendatasourc
 
 
 def is_harmless_sql(text: str) -> bool:
-    """Whether every batch of a query only reads or changes databases."""
+    """Return whether every batch of a query only reads or changes databases."""
     code = _LITERALS.sub(_without_literal, text.lower())
     if _NOT_PLAIN.search(text) or "/*" in code or "'" in code:
         return False

@@ -163,7 +163,7 @@ class Show(StrEnum):
 
 
 class CompareKeys(msgspec.Struct, frozen=True, tag=True):
-    """`reg compare K1 K2`: status 0 identical, 2 different. `name` None: all values."""
+    """`reg compare K1 K2`: exit code 0 if identical, 2 if different. `name` None: all values."""
 
     left: Target
     right: Target

@@ -55,13 +55,13 @@ def service_name(name: str) -> str:
 
 
 def _is_well_known(name: str) -> bool:
-    """Whether both names of this service are known."""
+    """Return whether both names of this service are known."""
     plain = service_name(name)
     return plain in SHOWN.values() or plain in OF_WINDOWS.values() or _SQL_SERVICE.fullmatch(plain) is not None
 
 
 def running_services(plan: ClusterPlan) -> dict[str, bool]:
-    """The resources that run a service, each with whether the name of that service is known."""
+    """Return the resources that run a service, each with whether the name of that service is known."""
     return {
         name: plan.service_name(name) != name or "ServiceName" in each.properties or _is_well_known(name)
         for name, each in plan.resources.items()
@@ -70,13 +70,13 @@ def running_services(plan: ClusterPlan) -> dict[str, bool]:
 
 
 def clustered(name: str, names: Names) -> str | None:
-    """The service of a resource that has this name or display name, as `names.services` spells it."""
+    """Return the service of a resource that has this name or display name, as `names.services` spells it."""
     plain = service_name(name)
     return find(name, names.services) or next((each for each in names.services if service_name(each) == plain), None)
 
 
 def matching(matches: Callable[[str], object], names: Names, *, display: bool) -> list[str]:
-    """The cluster service and the services of resources whose name, or `display` name, is known to match."""
+    """Return the cluster service and the services of resources whose name, or `display` name, is known to match."""
     found = [CLUSTER_SERVICE[0]] if matches(CLUSTER_SERVICE[display]) else []
     for service, resource in names.services.items():
         if resource in names.running and matches(_display_name(service) if display else service_name(service)):

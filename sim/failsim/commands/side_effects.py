@@ -40,7 +40,7 @@ def command_name(name: str) -> str:
 
 
 def is_harmless(name: str, arguments: Arguments, *, piped: bool = False, declared: Collection[str] = ()) -> bool:
-    """Whether a program or cmdlet is harmless with these arguments. None stands for an unknown argument.
+    """Return whether a program or cmdlet is harmless with these arguments. None stands for an unknown argument.
 
     `piped`: it also reads from a pipe. `declared`: commands that the user has declared harmless.
     """
@@ -50,13 +50,13 @@ def is_harmless(name: str, arguments: Arguments, *, piped: bool = False, declare
 
 
 def is_declared(name: str, declared: Collection[str]) -> bool:
-    """Whether the user has declared this command harmless, with or without the extension of a script."""
+    """Return whether the user has declared this command harmless, with or without the extension of a script."""
     plain, *others = (re.sub(r"\.(?:cmd|bat|ps1)\Z", "", command_name(each)) for each in (name, *declared))
     return plain in others
 
 
 def how_to_declare(name: str) -> str:
-    """The remedy for a command that is not in the allow-list."""
+    """Return the remedy for a command that is not in the allow-list."""
     return f"if it does not change the registry, a service or the cluster, pass --harmless {name}"
 
 
@@ -67,24 +67,24 @@ def condition_of(name: str) -> str:
 
 
 def may_change(name: str) -> bool:
-    """Whether some arguments make this command itself change something. See `runs_code` for the exceptions."""
+    """Return whether some arguments make this command itself change something. See `runs_code` for the exceptions."""
     return _BY_NAME.get(command_name(name)) is not ALWAYS and not runs_code(name)
 
 
 def runs_code(name: str) -> bool:
-    """Whether this is a modelled cmdlet that only runs other code, such as `Invoke-Command`."""
+    """Return whether this is a modelled cmdlet that only runs other code, such as `Invoke-Command`."""
     return command_name(name) in _RUN_CODE
 
 
 def is_query(name: str, arguments: Arguments) -> bool:
-    """Whether `reg`, `sc`, `net` or `cluster` only reads, as far as its words show. A name in it may be unknown."""
+    """Return whether a `reg`, `sc`, `net` or `cluster` line is read-only. Names in it may be unknown."""
     pattern = _QUERIES.get(command_name(name))
     line = "".join(("?" if word is None else re.sub(r"\s", "_", word.lower())) + " " for word in arguments)
     return pattern is not None and re.fullmatch(pattern, line) is not None
 
 
 def only_reads(command: Command) -> bool:
-    """Whether a modelled command changes no registry, service or cluster."""
+    """Return whether a modelled command changes no registry, service or cluster."""
     request = command.request
     if isinstance(request, OnResource | OnGroup | OnNode | OnService):
         return request.verb.value not in _CHANGES
@@ -112,7 +112,7 @@ _SWITCH = re.compile(r"[-/\u2013\u2014]+([^:=]*)[:=]?(.*)", re.DOTALL)
 
 
 def _known(arguments: Arguments) -> list[str] | None:
-    """The arguments in lower case; None if one is unknown."""
+    """Return the arguments in lower case; None if one is unknown."""
     return None if None in arguments else [str(each).lower() for each in arguments]
 
 
@@ -129,7 +129,7 @@ def _listed(words: str, prefix: str = "") -> str:
 
 
 def _subcommands(allowed: str) -> Rule:
-    """The first argument selects what the program does. Without arguments it prints its state or its help."""
+    """Return the first argument selects what the program does. Without arguments it prints its state or its help."""
 
     def allows(arguments: Arguments) -> bool:
         words = _known(arguments[:1])
@@ -155,7 +155,7 @@ def _without(refused: str) -> Rule:
 
 
 def _matching(when: str, pattern: str) -> Rule:
-    """The whole command line matches. Spaces within an argument become `_`, so that it stays one word."""
+    """Return the whole command line matches. Spaces within an argument become `_`, so that it stays one word."""
 
     def allows(arguments: Arguments) -> bool:
         words = _known(arguments)

@@ -172,7 +172,7 @@ class _Doubts:
         return [] if looks_back else self.by_line.get(first, [])
 
     def _heads(self, line: int) -> bool:
-        """Whether a line is the caption of the next command."""
+        """Return whether a line is the caption of the next command."""
         text = self.said[line]
         return text.rstrip("* ").endswith(":") or REMARK.match(text) is not None or self.page.is_heading(line - 1)
 
@@ -182,7 +182,7 @@ class _Doubts:
         return [_BEHIND.sub("", each.text) for each in self._next(line) if each.line == line or announces]
 
     def _explains(self, line: int, node: str) -> bool:
-        """Whether it is known why a line names a node."""
+        """Return whether it is known why a line names a node."""
         asked = any(each.line == line and node in (each.node, each.thing.name) for each in self.claims)
         alone = sum(_named(each, self.said[line]) for each in self.names.nodes) == 1
         if asked and (alone or line not in self.talk):

@@ -26,8 +26,8 @@ from failsim.tickets.lexicon import words_of
 
 NODE, ROLE, RESOURCE, PART = "<node>", "<role>", "<resource>", "<part>"
 VALUE, SETTING, CLOCK, NUMBER, DONE = "<value>", "<setting>", "<clock>", "<number>", "<done>"
-"""What stands for a name of the cluster or a part of one; for a number and a name that the commands have; for other
-numbers; and for a verb that the commands carry out."""
+"""Placeholders: cluster names and their fragments; a number or value name from the commands; times and other
+numbers; a verb that the commands perform."""
 
 SIZES = 3
 """The number of cluster granularities."""
@@ -54,12 +54,12 @@ class Learnt(Struct, frozen=True):
 
 
 def is_talk(text: str, names: Names, commands: Commands, margin: int = 0) -> bool:
-    """Whether the classifier takes a sentence, or a part of one, for commentary, by at least this margin."""
+    """Return whether the classifier takes a sentence, or a part of one, for commentary, by at least this margin."""
     return speaks_for_talk(words(_STEP.sub("", text), names, commands), learnt(), TITLE * commands.heads - margin)
 
 
 def repeats_commands(text: str, names: Names, commands: Commands) -> bool:
-    """Whether a sentence only says what the commands below it do."""
+    """Return whether a sentence only says what the commands below it do."""
     said = words(_STEP.sub("", text), names, commands)
     return DONE in said and _CAPTIONS.issuperset(said)
 
@@ -72,7 +72,7 @@ def has_unseen_word(text: str, said: Sequence[str]) -> bool:
 
 
 def is_english(text: str) -> bool:
-    """Whether most words of a line are in the classifier's vocabulary. Names alone count as English."""
+    """Return whether most words of a line are in the classifier's vocabulary. Names alone count as English."""
     found = re.findall(r"[^\W\d_]{3,}", text)
     if all(word[0].isupper() and word.isascii() for word in found):
         return True
@@ -81,7 +81,7 @@ def is_english(text: str) -> bool:
 
 
 def settings_of(commands: str) -> set[str]:
-    """The names of the values that commands set, in lower case."""
+    """Return the names of the values that commands set, in lower case."""
     return {name.lower() for name in _SETTING.findall(commands)}
 
 

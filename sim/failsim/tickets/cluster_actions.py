@@ -277,7 +277,7 @@ _ACTS = re.compile(
 
 
 def done(commands: str) -> bool:
-    """Whether commands start, stop or move something."""
+    """Return whether commands start, stop or move something."""
     return _ACTS.search(commands) is not None
 
 

@@ -76,7 +76,7 @@ _MARGIN = 100
 
 
 def is_commentary(said: Said, names: Names, every: str, *, step: bool) -> bool:
-    """Whether a clause may be ignored. `every`: the ticket's commands. `step`: it is in a step without one."""
+    """Return whether a clause may be ignored. `every`: the ticket's commands. `step`: it is in a step without one."""
     commands = said.commands(every)
     words = classifier.words(said.clause, names, commands)
     if classifier.repeats_commands(said.clause, names, commands) or (
@@ -98,13 +98,13 @@ def is_commentary(said: Said, names: Names, every: str, *, step: bool) -> bool:
 
 
 def _names_a_setting(title: str, every: str) -> bool:
-    """Whether a title begins with the name of a value that is set: `Force encryption` for ForceEncryption."""
+    """Return whether a title begins with the name of a value that is set: `Force encryption` for ForceEncryption."""
     first = re.findall(r"[a-z]+", title.lower())[:2]
     return len(first) > 1 and "".join(first) in classifier.settings_of(every)
 
 
 def _is_action(said: Said, text: str, words: list[str], every: str) -> bool:
-    """Whether a rule says that a clause may change something, whatever the classifier says."""
+    """Return whether a rule says that a clause may change something, whatever the classifier says."""
     assigned = _ASSIGNMENT.fullmatch(text)
     tool = _TOOL.search(text)
     if (tool and tool[0].lower() not in every.lower()) or _ELSEWHERE.search(text):
@@ -122,7 +122,7 @@ def _is_action(said: Said, text: str, words: list[str], every: str) -> bool:
 
 
 def is_formal(said: Said, page: Page, names: Names, every: str) -> bool:
-    """Whether a clause is commentary by its form: a greeting, a duration, or words that only lead to commands."""
+    """Return whether a clause is commentary by its form: a greeting, a duration, or a lead-in to commands."""
     commands = said.commands(every)
     rest = classifier.words(_SETTING_UP.sub(" ", said.clause), names, commands)
     return (
@@ -134,13 +134,13 @@ def is_formal(said: Said, page: Page, names: Names, every: str) -> bool:
 
 
 def is_courtesy(page: Page, at: int) -> bool:
-    """Whether a line is a greeting, or the name below a closing one."""
+    """Return whether a line is a greeting, or the name below a closing one."""
     above = next((page.at(line) for line in reversed(range(at)) if page.at(line)), "")
     return bool(_COURTESY.fullmatch(page.at(at)) or (_COURTESY.fullmatch(above) and _NAME.fullmatch(page.at(at))))
 
 
 def is_caption(said: Said, page: Page, following: Sequence[Instruction]) -> bool:
-    """Whether a clause only introduces these commands.
+    """Return whether a clause only introduces these commands.
 
     It must be one sentence directly above them or beside them, and name no change that they do not make.
     """

@@ -167,7 +167,7 @@ class Notes:
             self.take(at, command, powershell=True)
 
     def has_moved(self, at: int) -> bool:
-        """Whether a role has moved since a node was last called the active or the passive one."""
+        """Return whether a role has moved since a node was last called the active or the passive one."""
         moves = [each.line for each in self.out if isinstance(each, Instruction) and does("move", each.text)]
         return moves != [] and not any(map(by_role, self.page.lines[moves[-1] - 1 : at + 1]))
 
@@ -199,7 +199,7 @@ class Notes:
             )
 
     def names_a_value(self, text: str) -> bool:
-        """Whether a text names a value of the key that is open in regedit, or gives data for one."""
+        """Return whether a text names a value of the key that is open in regedit, or gives data for one."""
         return any(map(self.editor.knows, re.findall(r"\b[A-Z]\w+", text))) or _HAS_DATA.search(text) is not None
 
     def places(self, text: str) -> tuple[tuple[str, ...], ...]:

@@ -87,7 +87,7 @@ def _known(names: Names) -> dict[str, list[Thing]]:
 
 
 def _words(name: str) -> list[str]:
-    """The parts of `SQL Server (CRM)`: `sql server` and `crm`."""
+    """Return the parts of `SQL Server (CRM)`: `sql server` and `crm`."""
     return [part.strip() for part in re.split(r"[()]", name.lower()) if part.strip()]
 
 

@@ -40,12 +40,12 @@ _FAILURE = re.compile(
 
 
 def is_success(line: str) -> bool:
-    """Whether a line is something that a command prints when it succeeds."""
+    """Return whether a line is something that a command prints when it succeeds."""
     return _SUCCESS.fullmatch(line.strip()) is not None
 
 
 def unrecognized(lines: Sequence[str], *, transcript: bool) -> Iterator[int]:
-    """For each changing command, the lines (from 0) of its pasted output that are not recognized.
+    """Yield for each changing command, the lines (from 0) of its pasted output that are not recognized.
 
     In a `transcript`, everything between two prompts is output. In a ticket, output is what directly follows a prompt
     or is in a code block; any other first line after the command counts if it is an error message or is not English.
@@ -79,7 +79,7 @@ def _is_error(line: str) -> bool:
 
 
 def _end_of_data(lines: Sequence[str], at: int) -> int:
-    """The line after a table, a property list or a transcript's header that begins at `at`; `at` if none does."""
+    """Return the line after a table, property list or transcript header that starts at `at`, or else `at`."""
     below = lines[at + 1] if at + 1 < len(lines) else ""
     one, other = _PROPERTY.match(lines[at]), _PROPERTY.match(below)
     listed = one and other and one.end() == other.end() and one[1] != other[1]

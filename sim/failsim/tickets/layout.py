@@ -92,7 +92,7 @@ class Page:
         return MARK.match(self.lines[at]) is not None
 
     def is_code(self, at: int) -> bool:
-        """Whether a line is a command, or the fence around some."""
+        """Return whether a line is a command, or the fence around some."""
         return _typed_at(self.at(at)) is not None or FENCE.match(self.at(at)) is not None
 
     def clock(self, at: int) -> int | None:
@@ -154,7 +154,7 @@ class Page:
         return text, after
 
     def _goes_on(self, at: int) -> bool:
-        """Whether a line begins in the middle of a sentence."""
+        """Return whether a line begins in the middle of a sentence."""
         line, above = self.lines[at], self.lines[at - 1]
         if not line.strip() or self.is_marked(at) or typed(line):
             return False
@@ -176,7 +176,7 @@ class Page:
         return at < self.end_of(first)
 
     def behind(self, at: int) -> str:
-        """The commands that a line introduces: those before the next step."""
+        """Return the commands that a line introduces: those before the next step."""
         first = self._ahead[at + 1]
         if first not in self._led_to:
             self._led_to[first] = "\n".join(self._commands_from(first))
@@ -193,7 +193,7 @@ class Page:
         return found
 
     def _commands_from(self, first: int) -> Iterator[str]:
-        """The commands from this line on, up to the next sentence."""
+        """Yield the commands from this line on, up to the next sentence."""
         for line in self.lines[first:]:
             command = _typed_at(line)
             if command is not None:
@@ -209,7 +209,7 @@ def page_of(text: str) -> Page:
 
 
 def _typed_at(line: str) -> str | None:
-    """The command that a line is, without its prompt."""
+    """Return the command that a line is, without its prompt."""
     prompt = PROMPT.match(line)
     command = line[prompt.end() :] if prompt is not None else line
     return command if begins(command) else None
@@ -286,7 +286,7 @@ def _is_said(line: str, *, pasted: bool, has_command: bool) -> bool:
 
 
 def _hides(line: str) -> bool:
-    """Whether a line without a prompt has a changing command, or something like one."""
+    """Return whether a line without a prompt has a changing command, or something like one."""
     return bool(changing(line) or (not typed(line) and resemblance(line)))
 
 

@@ -15,12 +15,12 @@ _GAP_OR_QUOTED = re.compile(rf"""("[^"]*"|'[^']*'|\u201c[^\u201c\u201d]*\u201d)|
 
 
 def without_padding(line: str) -> str:
-    """The line with long runs of blanks shortened, unless they are in quotes."""
+    """Return the line with long runs of blanks shortened, unless they are in quotes."""
     return _GAP_OR_QUOTED.sub(r"\1\2", line) if len(line) > LONGEST_GAP else line
 
 
 def too_long(text: str) -> str:
-    """Why a paragraph or a table cell is not analyzed; empty if it is within the limits."""
+    """Return why a paragraph or a table cell is not analyzed; empty if it is within the limits."""
     if len(text) > LONGEST_PARAGRAPH:
         found = f"more than {LONGEST_PARAGRAPH:,} characters"
     elif any(len(word) > LONGEST_WORD for word in text.split()):

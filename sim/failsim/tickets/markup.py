@@ -59,7 +59,7 @@ PLACED = re.compile(
 
 
 def overlong(text: str) -> dict[int, str]:
-    """The beginning of each line that is too long to analyze, by its number from 0."""
+    """Return the beginning of each line that is too long to analyze, by its number from 0."""
     return {at: f"{line.strip()[:60]} ..." for at, line in enumerate(_BREAK.split(text)) if len(line) > LONGEST_LINE}
 
 

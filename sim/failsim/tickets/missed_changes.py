@@ -1,4 +1,4 @@
-"""A last pass over a ticket, for lines that the reader ignored although they may hide a change or a failure."""
+"""Final check for lines that the parser ignored although they may hide a change or a failure."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ class Overlooked(NamedTuple):
 def leftovers(
     page: Page, names: Names, steps: Sequence[Instruction | Left], talk: Sequence[Said], spared: Collection[int]
 ) -> list[Overlooked]:
-    """The unresolved lines that are not among the `steps`. `spared`: the lines of rollback plans, from 1."""
+    """Return the unresolved lines that are not among the `steps`. `spared`: the lines of rollback plans, from 1."""
     told = {each.line for each in steps if not isinstance(each, Instruction | Claim)} | set(spared)
     typed = [each for each in steps if isinstance(each, Instruction)]
     found = {
@@ -61,7 +61,7 @@ def leftovers(
 
 
 def _output(page: Page, names: Names, understood: Collection[int], told: Collection[int]) -> Iterator[int]:
-    """The first line of unrecognized output of each command, unless the command is unresolved already."""
+    """Yield the first line of unrecognized output of each command, unless the command is unresolved already."""
     done = set(told)
     for at in page.unrecognized:
         line, command = page.at(at), max((each for each in understood if each <= at), default=0)
@@ -92,7 +92,7 @@ def _resemblances(page: Page, typed: Sequence[Instruction], talk: Sequence[Said]
 def _rollbacks(
     page: Page, typed: Sequence[Instruction], talk: Sequence[Said], spared: Collection[int]
 ) -> Iterator[int]:
-    """The ignored lines that speak of undoing, after a change and above commands that are run."""
+    """Yield the ignored lines that speak of undoing, after a change and above commands that are run."""
     changes = [each.line for each in typed if changing(each.text)]
     for said in talk:
         below = next((line for line in changes if line > said.line), None)

@@ -47,7 +47,7 @@ _AS_TYPED = str.maketrans(dict(TYPOGRAPHIC))
 
 
 def resemblance(text: str) -> str:
-    """The part of a text that looks like a command that changes a registry, a service or the cluster; empty if none."""
+    """Return the part of a text that resembles a registry, service or cluster change, or ""."""
     if not text.isascii():
         visible = "".join(char for char in text.replace("\xad", "-") if unicodedata.category(char) != "Cf")
         text = unicodedata.normalize("NFKC", visible).translate(_AS_TYPED)
@@ -65,7 +65,7 @@ def resemblance(text: str) -> str:
 
 
 def _is_english(name: str) -> bool:
-    """Whether a hyphen only separates two phrases, as in `restart - service is down`."""
+    """Return whether a hyphen only separates two phrases, as in `restart - service is down`."""
     return " - " in name and not re.search(r"(?:item|cluster)\w", name, re.IGNORECASE)
 
 
@@ -76,5 +76,5 @@ def _near(name: str, known: tuple[str, ...]) -> bool:
 
 
 def _is_mistyped(letters: str, known: tuple[str, ...]) -> bool:
-    """Whether these are the letters of a known name, in any order."""
+    """Return whether these are the letters of a known name, in any order."""
     return any(sorted(letters.lower()) == sorted(each) for each in known)

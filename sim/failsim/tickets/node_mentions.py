@@ -13,9 +13,9 @@ from failsim.tickets.verbs import VERBS
 
 _LABEL = re.compile(r"(?:\[(?=[^\]]+\]\s)|)(?P<label>[^:>|\\\]]{2,40})(?:\]|:)\s+(?P<rest>\S.*)", re.DOTALL)
 OWNER, OTHER, ANY, OUTSIDE = "<owner>", "<other>", "<any>", "<outside>"
-"""Nodes that a text names by what they do: the one that hosts the role, one that does not, any of them, and none.
+"""Symbolic nodes: the owner of the role, a passive node, an unspecified node, and a machine outside the cluster.
 
-`<owner> of NAME`: of this role or resource. `<other 2>`: the next that does not host it.
+`<owner> of NAME`: the owner of that role or resource. `<other 2>`: the second passive node.
 """
 
 _ASKED = r"(?:(?:could|can|would|will)\s+(?:you|somebody|someone|anyone)\b[^,.?!]{0,40}?\s)?"
@@ -196,7 +196,7 @@ def _others(sentence: str, names: Names, count: int) -> tuple[str, ...]:
 
 
 def _lists(brackets: str, names: Names) -> bool:
-    """Whether brackets hold names of nodes and nothing else: `on both nodes (DB1, DB2)`."""
+    """Return whether brackets hold names of nodes and nothing else: `on both nodes (DB1, DB2)`."""
     words = re.findall(r"[\w-]+", brackets)
     return words != [] and all(find(word, names.nodes) or word.lower() in ("and", "node", "nodes") for word in words)
 

@@ -260,7 +260,7 @@ def _led(lines: Sequence[str], at: int, limit: int) -> Part | None:
 
 
 def is_marked(line: str) -> bool:
-    """Whether a line begins a step of a list or a plan."""
+    """Return whether a line begins a step of a list or a plan."""
     return NUMBER.match(line) is not None or MARK.match(line) is not None
 
 

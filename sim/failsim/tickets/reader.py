@@ -220,7 +220,7 @@ class _Reader:
         return after
 
     def is_too_long(self, at: int, text: str) -> bool:
-        """Whether a paragraph or a cell exceeds a limit. If so, it is reported."""
+        """Return whether a paragraph or a cell exceeds a limit. If so, it is reported."""
         if why := too_long(text):
             self.notes.out.append(Left(at + 1, f"{text.strip()[:60]} ...", why))
         return bool(why)

@@ -170,7 +170,7 @@ def _joined(text: str, tree: KeyTree) -> str:
 
 
 def named_key(text: str, tree: KeyTree = EMPTY) -> Named | None:
-    """The first key in a text. `tree`: the registry as far as it is known."""
+    """Return the first key in a text. `tree`: the registry as far as it is known."""
     found = _ROOT.search(_joined(text, tree))
     if found is None:
         return None
@@ -402,7 +402,7 @@ class Editor:
         return not name or name.lower() == self.key.rpartition("\\")[2].lower() or self._here.keys.get(name) is not None
 
     def _path(self, name: str = "") -> str:
-        """The key, or one below it, for PowerShell."""
+        """Return the key, or one below it, for PowerShell."""
         below = "" if not name or name.lower() == self.key.rpartition("\\")[2].lower() else f"\\{name}"
         return quoted(f"HKLM:\\{self.key}{below}")
 

@@ -328,7 +328,7 @@ class Sentences:
         return tuple(self.notes.claims(at, state, about))
 
     def is_headline(self, at: int, text: str) -> bool:
-        """Whether the first line only says what the steps below it do, or where."""
+        """Return whether the first line only says what the steps below it do, or where."""
         if not self.page.is_first(at) or self.page.is_marked(at):
             return False
         below = self.page.lines[at + 1 :]

@@ -83,7 +83,7 @@ def tells(lines: Sequence[str]) -> bool:
 
 
 def placed(prompt: re.Match[str], names: Names) -> str | None:
-    """The node that a prompt names."""
+    """Return the node that a prompt names."""
     profile = _PROFILE.match(prompt[0])
     return find(prompt["node"] or (profile["node"] if profile is not None else ""), names.nodes)
 
@@ -95,12 +95,12 @@ def session(typed: str) -> str:
 
 
 def refused(line: str) -> bool:
-    """Whether a line says that a command has failed."""
+    """Return whether a line says that a command has failed."""
     return _REFUSED.match(line) is not None or _TROUBLE.fullmatch(line) is not None
 
 
 def echoes(line: str) -> bool:
-    """Whether a line is part of an error, which may show the command again."""
+    """Return whether a line is part of an error, which may show the command again."""
     return refused(line) or _IN_TROUBLE.match(line) is not None
 
 
