@@ -1,7 +1,4 @@
-"""Real clusters: what was collected of them, and what the next failover would undo today.
-
-What the other rooms say `from failsim.inventory import ...` for.
-"""
+"""Data collected from real clusters, and an audit of what the next failover would revert."""
 
 from failsim.inventory.audit import Audit, Finding, Kind, audited
 from failsim.inventory.model import Cluster, ClusterError, Group, Node, Resource, StateChange, Unread

@@ -1,6 +1,6 @@
-"""The files that somebody brings of a cluster: a folder, a `.zip` of one, or one file, by names with `/` in them.
+"""Lists the input files of a collected cluster (a folder, a `.zip` or one file) by `/`-separated path.
 
-Without `cluster.json` anything may lie there, so only so many files are looked at.
+A folder without `cluster.json` may contain anything, so its file count is limited.
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ from failsim.overwrite_guard import protect
 
 ABOUT = "cluster.json"
 LARGEST = 1 << 30
-"""Bytes of one file."""
+"""The maximum size of one file, in bytes."""
 AT_MOST = 20_000
-"""Files of a folder without `cluster.json`."""
+"""The maximum number of files in a folder without `cluster.json`."""
 EXPANSION, EXPANDS_FREELY = 200, 32 << 20
 """A zip may expand to 200 times its size, or to 32 MiB if that is more."""
 
@@ -27,16 +27,16 @@ _ENCRYPTED = 1
 BRING = "run the script from 'failsim collector' on a cluster node and use its output folder"
 
 Files = dict[str, Callable[[], bytes]]
-"""How each file is read, by its path: below the folder in which `cluster.json` lies, if there is one."""
+"""A reader for each file, by path relative to the folder that contains `cluster.json` (if any)."""
 
 
 def is_collected(path: Path) -> bool:
-    """Whether it is a collected cluster by its looks, and no scenario: a folder, a `.zip`, a registry, or ours."""
+    """Return whether a path looks like a collected cluster rather than a scenario."""
     return path.is_dir() or path.name.lower() == ABOUT or path.suffix.lower() in (".zip", ".reg", ".hiv")
 
 
 def files_of(path: Path) -> Files:
-    """The files that were brought. Raises ClusterError where there is none."""
+    """Return the input files. Raises ClusterError if there are none."""
     if not path.exists():
         raise ClusterError(f"{path}: file or folder not found; {BRING}")
     protect(path)
@@ -92,7 +92,7 @@ def _reader(file: Path) -> Callable[[], bytes]:
 
 
 def _is_zip(path: Path) -> bool:
-    """Whether it is a zip, or what is left of one."""
+    """Return whether a file is a zip archive, possibly damaged."""
     if not path.is_file():
         return False
     with path.open("rb") as file:
@@ -100,7 +100,7 @@ def _is_zip(path: Path) -> bool:
 
 
 def _in_zip(path: Path) -> Files:
-    """Nothing is extracted to disk. Compress-Archive 1.0 separates names with backslashes, also those of folders."""
+    """List a zip without extracting it to disk. Compress-Archive 1.0 uses backslashes as path separators."""
     try:
         archive = zipfile.ZipFile(path)
     except (zipfile.BadZipFile, ValueError, NotImplementedError) as error:

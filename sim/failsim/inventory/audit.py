@@ -1,10 +1,10 @@
-"""What the next failover would undo today, and which settings of a cluster go their own way.
+"""Audit of a collected cluster: changes that the next failover would revert, and settings that differ between nodes.
 
-Truth:    of a checkpointed key is what stands on the node where its resource is online: every change there is saved,
-          and every other node gets it when the resource comes online there.
-Copies:   a node keeps what it had when the resource left it. That is no finding: an edit is, and only the times of keys
-          tell one from the other. Without them a difference is called `differs`.
-Unknown:  where a node was not asked for a key, or a value was masked, nothing is claimed; which keys those are is said.
+Truth:    the reference copy of a checkpointed key is on the node where its resource is online. Changes there are saved,
+          and any other node receives them when the resource comes online on it.
+Copies:   a node keeps the data that it had when the resource left. An edit is a finding, an old copy is not, and only
+          key timestamps distinguish them. Without timestamps, a difference is reported as `differs`.
+Unknown:  nothing is claimed about keys that were not collected or about masked values. Those keys are listed.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from failsim.syntax.quoting import TargetShell
 
 ONLINE, OFFLINE, WAITING, FAILED = "Online", "Offline", "WaitingToComeOnline", "Failed"
 NO_CHECKPOINTS = "checkpoints of "
-"""How the collector begins an entry of `missed` for a resource whose checkpoints it could not list."""
+"""The prefix of the collector's `missed` entry for a resource whose checkpoints it could not list."""
 FIRST_OF_WSFC = 6000
 """The build of Server 2008, whose clusters have cmdlets."""
 SERVICES = KeyPath.parse(r"SYSTEM\ControlSet001\Services")
@@ -172,7 +172,7 @@ def audit(path: str | Path) -> Audit:
 
 
 def audited(cluster: Cluster) -> Audit:
-    """The findings: resource by resource, then what no checkpoint covers. Raises ClusterError without a registry."""
+    """Return the findings per resource, then for uncheckpointed keys. Raises ClusterError without registry data."""
     if not any(local.tops or local.absent for local in cluster.registry.values()):
         first = next((as_typed(key) for each in cluster.resources for key in each.checkpoints), r"HKLM\SOFTWARE\...")
         example = _export(_tool(cluster), first, f"{cluster.nodes[0].name}-1.reg") or "reg export"
@@ -200,7 +200,7 @@ def audited(cluster: Cluster) -> Audit:
 
 
 def _is_disputed(cluster: Cluster, finding: Finding) -> bool:
-    """Whether the finding compares a value on which two exports of a node disagree."""
+    """Return whether the finding compares a value on which two exports of a node disagree."""
     resource = next((each for each in cluster.resources if each.name == finding.resource), None)
     nodes = cluster.registry if resource is None else (finding.node, cluster.host(resource))
     return any(
@@ -209,7 +209,7 @@ def _is_disputed(cluster: Cluster, finding: Finding) -> bool:
 
 
 def _inconclusive(cluster: Cluster, coverage: tuple[Coverage, ...]) -> Iterator[str]:
-    """Why the audit cannot pass, even without a finding."""
+    """Yield the reasons why the audit cannot pass even without findings."""
     unread = {node for each in coverage if each.held for node in each.unknown}
     for node, local in cluster.registry.items():
         if not (local.tops or local.absent):
@@ -224,7 +224,7 @@ def _inconclusive(cluster: Cluster, coverage: tuple[Coverage, ...]) -> Iterator[
 
 
 def _coverage(cluster: Cluster, bare: dict[str, KeyTree], found: list[Finding]) -> Iterator[Coverage]:
-    """What checkpoints hold, resource by resource, then what none does."""
+    """Yield the checkpointed keys of each resource, then the keys outside any checkpoint."""
     differs: dict[KeyPath, dict[str, None]] = {}
     for finding in found:
         if finding.node is not None and finding.value is not None:
@@ -251,7 +251,7 @@ def _coverage(cluster: Cluster, bare: dict[str, KeyTree], found: list[Finding]) 
 
 
 def _gaps(cluster: Cluster, coverage: tuple[Coverage, ...]) -> Iterator[str]:
-    """What is not known of checkpointed keys: a node of which there is nothing is named once."""
+    """Yield the checkpointed keys that were not collected. A node without any data is listed only once."""
     nothing = [node for node, local in cluster.registry.items() if not (local.tops or local.absent)]
     for node in nothing:
         if not any(same(each[: len(node)], node) for each in cluster.missed):
@@ -315,14 +315,14 @@ def _checkpointed(cluster: Cluster, resource: Resource, key: KeyPath) -> Iterato
 def _elsewhere(
     cluster: Cluster, resource: Resource, key: KeyPath, host: tuple[str, KeyTree], other: tuple[str, Local, KeyTree]
 ) -> Iterator[Finding]:
-    """What another node has instead of what stands on the host."""
+    """Yield the differences between a passive node and the owner node."""
     (owner, truth), (node, local, copy) = host, other
     (left, attempts), since = _left(cluster, resource.name, node), cluster.states_since
     for path, name, here, right in _differences(copy, truth):
         place = KeyPath((*key.names, *path))
         written = local.written_at(place)
         if written is not None and left is not None and written <= left:
-            continue  # what it had when the resource left it
+            continue  # an old copy from when the resource left this node
         restored = written is not None and any(begin <= written <= end for begin, end in attempts)
         edited = written is not None and written > (left or since or written) and not restored
         what = _named(place, name)
@@ -357,10 +357,10 @@ def _elsewhere(
 
 
 def _left(cluster: Cluster, resource: str, node: str) -> tuple[datetime | None, list[tuple[datetime, datetime]]]:
-    """When the resource last stopped running on the node (None: not in the log), and the failed moves there since.
+    """Return when the resource last stopped on the node (None: not in the log), and the failed moves there since.
 
-    A node that crashes logs no end of it: then it has left when it turns up elsewhere. A move that never reached Online
-    does not count as running there, but its restore may have written keys, so each is returned as a span of time.
+    A node that crashes logs no stop, so the resource has left when it appears elsewhere. A move that never reached
+    Online does not count as running there, but its restore may have written keys, so each is returned as a time span.
     """
     left: datetime | None = None
     attempts: list[tuple[datetime, datetime]] = []
@@ -380,11 +380,11 @@ def _left(cluster: Cluster, resource: str, node: str) -> tuple[datetime | None, 
 
 
 Difference = tuple[tuple[str, ...], str | None, Value | None, Value | None]
-"""The key's names, the value (None: the key itself), its data in the one tree and in the other."""
+"""The key path, the value name (None: the key itself), and its data in each of the two trees."""
 
 
 def _differences(copy: KeyTree, truth: KeyTree) -> Iterator[Difference]:
-    """What differs, but for classes, for nulls at the end of texts, and for secrets that cannot be compared."""
+    """Yield the differences, ignoring key classes, trailing nulls, and secrets that cannot be compared."""
     for change in diff(copy, truth):
         if change.name is None:
             created = change.kind is ChangeKind.CREATED
@@ -396,7 +396,7 @@ def _differences(copy: KeyTree, truth: KeyTree) -> Iterator[Difference]:
 
 
 def _shared(cluster: Cluster) -> Iterator[Finding]:
-    """Two resources of different groups save the same keys, and each restores its own state of them."""
+    """Find keys that resources in different groups both checkpoint, so that each restores its own version."""
     held = sorted((key, number) for number, resource in enumerate(cluster.resources) for key in resource.checkpoints)
     for at, (key, number) in enumerate(held):
         for below, other in held[at + 1 :]:
@@ -415,13 +415,13 @@ def _shared(cluster: Cluster) -> Iterator[Finding]:
 
 
 def outside_checkpoints(cluster: Cluster) -> dict[str, KeyTree]:
-    """What was collected of each node and no checkpoint holds."""
+    """Return each node's collected registry without the checkpointed keys."""
     covered = {key for resource in cluster.resources for key in resource.checkpoints}
     return {node: _without(local.tree, covered) for node, local in cluster.registry.items()}
 
 
 def outside(cluster: Cluster) -> list[tuple[KeyPath, Resource | None]]:
-    """The collected keys that lie in no checkpoint, and whose they are."""
+    """Return the collected keys outside any checkpoint, each with the resource that it belongs to."""
     covered = {key for resource in cluster.resources for key in resource.checkpoints}
     tops: list[KeyPath] = []
     for top in sorted({top for local in cluster.registry.values() for top in local.tops}):
@@ -433,7 +433,7 @@ def outside(cluster: Cluster) -> list[tuple[KeyPath, Resource | None]]:
 def _unprotected(
     cluster: Cluster, bare: dict[str, KeyTree], top: KeyPath, resource: Resource | None
 ) -> Iterator[Finding]:
-    """What was collected of several nodes, differs between them, and no checkpoint covers."""
+    """Find differences between nodes in a key that no checkpoint covers."""
     owners = tuple(cluster.registry) if resource is None else cluster.owners(resource)
     asked = [node for node in owners if node in cluster.registry and cluster.registry[node].known(top)]
     host = "" if resource is None else cluster.host(resource)
@@ -468,7 +468,7 @@ def _own_way(
 
 
 def _of(cluster: Cluster, key: KeyPath) -> Resource | None:
-    """The resource whose service has that key: by the service's name, or by a checkpoint below the key."""
+    """Return the resource that a key belongs to, by its service name or by a checkpoint below the key."""
     for resource in cluster.resources:
         service = service_of(resource.type, resource.parameters.get)
         if service and "\\" not in service and (SERVICES / service).covers(key):
@@ -485,7 +485,7 @@ def _without(tree: KeyTree, covered: set[KeyPath]) -> KeyTree:
 
 
 def _tool(cluster: Cluster) -> Tool:
-    """What is typed to a cluster of its age."""
+    """Return the command renderer for the cluster's Windows version."""
     builds = [node.build for node in cluster.nodes if node.build]
     return Tool("nt4" if builds and min(builds) < FIRST_OF_WSFC else "wsfc")
 
@@ -495,7 +495,7 @@ def _export(tool: Tool, key: str, file: str) -> str | None:
 
 
 def _typed(tool: Tool, node: str, key: KeyPath, name: str | None, data: Value | None) -> tuple[str, ...]:
-    """The command that gives a node that data; none where it cannot be typed, or is a secret."""
+    """Return the command that sets this data on a node; empty if it cannot be rendered or the data is secret."""
     kind = events.Change.DELETE if data is None else events.Change.SET
     event = events.Write(id=0, at=0, node=node, write=0, command=0, key=key, value=name, change=kind, data=data)
     command = tool.edit(event, node)

@@ -1,8 +1,8 @@
-"""What PowerShell's cmdlets write, as rows of properties: JSON, CSV, CLIXML, tables and lists.
+"""Parses cmdlet output into rows of properties: JSON, CSV, CLIXML, tables and lists.
 
-Told apart by content, in any encoding that Windows writes; names of properties are the same in every language of it.
-Cut:      what a narrow window has cut off ends with `…` or `...`. It is kept so: whoever needs the whole has to say.
-Errors:   `ValueError`, one line, for what is none of these, or is damaged.
+The format is detected from the content, in any Windows encoding. Property names are the same in every language.
+Cut:      text that a narrow console truncated ends with `…` or `...`. It is kept as is; callers must check for it.
+Errors:   `ValueError`, with a one-line message, for an unknown format or damaged data.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _DASHES = re.compile(r"-+")
 
 
 def rows_of(data: bytes) -> list[Row]:
-    """The objects that a file tells of, in its order. Raises ValueError."""
+    """Return the objects in a file, in order. Raises ValueError."""
     try:
         text = read_text(data).text
     except TextError as error:
@@ -44,7 +44,6 @@ def rows_of(data: bytes) -> list[Row]:
 
 
 def is_cut(text: str) -> bool:
-    """Whether a narrow window has cut it off."""
     return text.endswith(("…", "..."))
 
 
@@ -59,7 +58,7 @@ def _of_json(text: str) -> list[Row]:
 
 
 def _of_csv(text: str) -> list[Row]:
-    """What `Export-Csv` writes: with or without a line that names the type, by the separator of the country."""
+    """Parse `Export-Csv` output, with or without a `#TYPE` line, and with the locale's separator."""
     text = re.sub(r"\A[\r\n]*(?:(?:#TYPE|sep=)[^\r\n]*[\r\n]+)*", "", text)  # `sep=;` is for Excel
     head = re.split(r"[\r\n]", text, maxsplit=1)[0]
     separator = max(",;\t", key=head.count)
@@ -75,7 +74,7 @@ def _of_csv(text: str) -> list[Row]:
 
 
 def _of_tables(lines: list[str]) -> Iterator[Row]:
-    """Every table: a line of names, a line of dashes below them, and a line for each object up to an empty one."""
+    """Parse each table: a header line, a line of dashes, and one line per object up to a blank line."""
     for number, line in enumerate(lines):
         if number and _RULE.fullmatch(line):
             end = next((at for at in range(number + 1, len(lines)) if not lines[at].strip()), len(lines))
@@ -83,7 +82,7 @@ def _of_tables(lines: list[str]) -> Iterator[Row]:
 
 
 def _of_table(head: str, rule: str, body: list[str]) -> Iterator[Row]:
-    """Its rows. A column ends where every line has a blank: texts begin below their dashes, numbers end there."""
+    """Parse one table. Columns split where every row has a space: text aligns left, and numbers align right."""
     columns = [each.span() for each in _DASHES.finditer(rule)]
     bounds = []
     for (_, end), (start, _) in pairwise(columns):
@@ -96,7 +95,7 @@ def _of_table(head: str, rule: str, body: list[str]) -> Iterator[Row]:
 
 
 def _of_lists(lines: list[str]) -> Iterator[Row]:
-    """What `Format-List` writes: a line for each property, an empty one between objects."""
+    """Parse `Format-List` output: one line per property, and a blank line between objects."""
     row: Row = {}
     last = ""
     for line in (*lines, ""):
@@ -105,7 +104,7 @@ def _of_lists(lines: list[str]) -> Iterator[Row]:
             last = pair[1]
             row[last] = (pair[2] or "").strip()
         elif line.startswith("  ") and line.strip() and row:
-            row[last] += "…"  # it went on in the next line, where nobody can tell whether with a blank
+            row[last] += "…"  # the value was wrapped, and we cannot tell whether at a space
         elif row:
             if len(row) > 1:
                 yield row
@@ -133,7 +132,7 @@ def _of_xml(text: str) -> list[Row]:
 
 
 def _value(element: ElementTree.Element, known: dict[str, Any]) -> Any:
-    """An object as its properties, an enumeration as its name, a list as such, anything else as text."""
+    """Convert an object to a dict, an enum to its name, a list to a list, and anything else to text."""
     kind = element.tag.removeprefix(CLIXML)
     if kind == "Ref":
         return known.get(element.get("RefId", ""))

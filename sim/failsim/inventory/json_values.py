@@ -1,7 +1,7 @@
-"""What PowerShell's JSON says, taken as it was meant.
+"""Lenient conversion of the JSON that PowerShell writes.
 
-One object may stand for a list of one, an enumeration for its number, an object for its name, `{}` for nothing; a time
-is ISO 8601 or `/Date(milliseconds)/`. Whatever else stands in a place is taken for nothing: no value is an error.
+A single object may represent a one-item list, a number an enum member, an object its name, and `{}` null. Times are ISO
+8601 or `/Date(milliseconds)/`. Any other value is treated as missing, never as an error.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _BRACKETS = re.compile(r"\[([^\]]+)\]")
 
 
 def text(given: Any, numbers: dict[int, str] | None = None) -> str:
-    """A text, a number or an object's name."""
+    """Convert a string, number or named object to text. `numbers` maps enum values to names."""
     match given:
         case str() if numbers:
             word = given.strip().lower()
@@ -41,7 +41,7 @@ def text(given: Any, numbers: dict[int, str] | None = None) -> str:
 
 
 def entries(given: Any) -> list[Any]:
-    """A list, one object for a list of one, nothing for none."""
+    """Convert to a list. A single object becomes a one-item list, and a missing value an empty one."""
     if isinstance(given, dict) and isinstance(given.get("value"), list) and "Count" in given:
         return list(given["value"])  # how Windows PowerShell writes some lists
     if isinstance(given, list):
@@ -54,7 +54,7 @@ def texts(given: Any) -> tuple[str, ...]:
 
 
 def dependencies(given: Any) -> tuple[str, ...]:
-    """Names, or an expression such as `([A]) and ([B] or [C])`, of which all are taken."""
+    """Return all names in a list, or in an expression such as `([A]) and ([B] or [C])`."""
     found = [each for one in texts(given) for each in (_BRACKETS.findall(one) or [one])]
     return tuple(dict.fromkeys(found))
 
@@ -64,7 +64,7 @@ def table(given: Any) -> dict[str, Any]:
 
 
 def time(given: Any) -> datetime | None:
-    """A moment in UTC; None for what is none."""
+    """Parse a time as UTC, or return None."""
     if isinstance(given, dict):
         given = given.get("value") or given.get("DateTime")
     if not isinstance(given, str):
@@ -80,7 +80,7 @@ def time(given: Any) -> datetime | None:
 
 
 def filetime(written: int) -> datetime | None:
-    """A FILETIME, 100 ns since 1601; None for 0 and for what is no time."""
+    """Convert a FILETIME (100 ns units since 1601). Return None if it is 0 or out of range."""
     try:
         return datetime(1601, 1, 1, tzinfo=UTC) + timedelta(microseconds=written // 10) if written else None
     except OverflowError:

@@ -1,11 +1,11 @@
-r"""What a folder without `cluster.json` tells of a cluster: printed objects, a cluster database, and registries.
+r"""Reads a folder without `cluster.json`: cmdlet output, a cluster database, and registry exports.
 
-It comes to the same document that the collector writes. Whose registry a file is of, its folder or the beginning of its
-name tells (`NODE1/...`, `NODE1-spooler.hiv`, `NODE1_reg_Cluster.hiv`); support bundles are called so too.
+The result is the same document that the collector writes. A registry file is assigned to a node by its folder or name
+prefix (`NODE1/...`, `NODE1-spooler.hiv`, `NODE1_reg_Cluster.hiv`), as in support bundles.
 
-Database: `HKLM\Cluster`, saved or exported, or `HKLM\0.Cluster` of a disk witness. It holds what an administrator asked
-          for, not who owns what today. Of its secrets nothing is read.
-Owners:   of a resource are those of `Get-ClusterOwnerNode`; a name that is cut off is left out, and said.
+Database: `HKLM\Cluster`, saved or exported, or `HKLM\0.Cluster` from a disk witness. It contains the configuration, not
+          the current owners. Its secrets are not read.
+Owners:   a resource's owners come from `Get-ClusterOwnerNode`. A truncated name is omitted and reported.
 """
 
 from __future__ import annotations
@@ -24,34 +24,34 @@ from failsim.registry.files import with_end, without_classes
 from failsim.registry.hive import SIGNATURE
 
 Entries = dict[str, dict[str, Any]]
-"""What is told of each, by its name as Windows compares it."""
+"""The properties of each object, by case-folded name."""
 
 DATABASES = (KeyPath(("Cluster",)), KeyPath(("0.Cluster",)))
 
 FOREIGN = (".log", ".evtx", ".evt", ".etl", ".zip", ".dmp", ".exe", ".dll", ".ps1", ".htm", ".html", ".mht")
-"""What bundles hold besides, and is not read."""
+"""Extensions of other files in support bundles, which are not read."""
 
 OF_REGSYNC = (4, 5, "4", "5")
-"""The major versions of Windows whose checkpoints certainly stand under `RegSync`, up to Server 2003."""
+"""The Windows major versions (up to Server 2003) that are known to store checkpoints under `RegSync`."""
 
 NEEDED = {
     "resources": "Get-ClusterResource",
     "nodes": "Get-ClusterNode",
     "checkpoints": "Get-ClusterCheckpoint",
 }
-"""Without which nothing can be said, and what tells it."""
+"""The required lists, and the cmdlet that outputs each."""
 
 FEW = 12
-"""So many files of which nothing was taken are told one by one."""
+"""The maximum number of unused files that are reported individually."""
 
 UNREADABLE = (ValueError, OSError, EOFError, RuntimeError, NotImplementedError)
-"""What reading a file of any kind may end with."""
+"""The exceptions that reading any kind of file may raise."""
 
 _HEADER = re.compile(rb"(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?\s*(?:Windows Registry Editor|REGEDIT4)")
 
 
 class Told:
-    """What several files tell, together. The first that says something of an object is believed."""
+    """Cluster data merged from several files. The first value found for a property wins."""
 
     def __init__(self) -> None:
         self.cluster = ""
@@ -61,12 +61,12 @@ class Told:
         self.resources: Entries = {}
         self.cut: dict[str, None] = {}
         self.lists_checkpoints = False
-        """Whether anything has told which checkpoints there are, if only that there are none."""
+        """Whether any file listed the checkpoints, even as an empty list."""
         self.lists_nodes = False
         """Whether all nodes are known, not only those that own something."""
 
     def cut_checkpoint(self) -> str:
-        """A checkpointed key that nobody has told whole, with its resource; nothing where there is none."""
+        """Return a checkpointed key that appears only in truncated form, or ""."""
         keys = [
             upcase(json_values.text(key))
             for each in self.resources.values()
@@ -76,7 +76,7 @@ class Told:
         return next((each for each in cut if not any(key.startswith(upcase(each.rstrip("….\\"))) for key in keys)), "")
 
     def document(self) -> dict[str, Any]:
-        """What a `cluster.json` would say."""
+        """Return the equivalent `cluster.json` document."""
         return {
             "cluster": self.cluster,
             "nodes": list(self.nodes.values()),
@@ -91,16 +91,16 @@ class Told:
         }
 
     def take_printed(self, data: bytes, name: str) -> None:
-        """What a cmdlet has written. Raises ValueError for what tells nothing of a cluster."""
+        """Add cmdlet output. Raises ValueError if it contains no cluster data."""
         if not data.strip() and "checkpoint" in name.lower():
-            self.lists_checkpoints = True  # it printed nothing: there are none
+            self.lists_checkpoints = True  # empty output means that there are no checkpoints
             return
         taken = [self._take(row) for row in rows_of(data)]
         if not any(taken):
             raise ValueError("no nodes, groups, resources or checkpoints found in the file")
 
     def take_database(self, tree: KeyTree) -> None:
-        """The tree of `HKLM\\Cluster`."""
+        r"""Add the tree of `HKLM\Cluster`."""
         nodes = {name: _plain(each, "NodeName") for name, each in _below(tree, "Nodes")}
         for name, each in _below(tree, "Nodes"):
             self._listed_node({"Name": nodes[name], "Build": _plain(each, "BuildNumber")})
@@ -132,7 +132,7 @@ class Told:
     # --- rows
 
     def _take(self, row: Row) -> bool:
-        """Whether it says something, by the properties that it has."""
+        """Add a row, recognizing its type by its properties. Return whether it was used."""
         row = {"".join(name.split()).lower(): value for name, value in row.items()}
         self.cluster = self.cluster or self._name(row.get("cluster"))
         if "quorumresource" in row:
@@ -169,7 +169,7 @@ class Told:
         return False
 
     def _name(self, given: Any) -> str:
-        """An object's name; nothing where it is cut off, which is noted."""
+        """Return an object's name. If it is truncated, record that and return ""."""
         found = json_values.text(given)
         if is_cut(found):
             self.cut[found] = None
@@ -177,7 +177,7 @@ class Told:
         return found
 
     def _entry(self, where: Entries, name: Any, **told: Any) -> bool:
-        """Add to what is known of an object; what says nothing takes no place."""
+        """Add properties to an object, ignoring empty values."""
         found = self._name(name)
         if not found:
             return False
@@ -188,7 +188,7 @@ class Told:
         return True
 
     def _listed_node(self, told: dict[str, Any]) -> bool:
-        """A node of a list of all, whose order is that of the cluster."""
+        """Add a node from a complete node list, which defines the node order."""
         self.lists_nodes = True
         known = self.nodes.pop(upcase(json_values.text(told["Name"])), {})
         return self._node({**known, **{key: value for key, value in told.items() if value is not None}})
@@ -197,7 +197,7 @@ class Told:
         return self._entry(self.nodes, told.pop("Name", None), **told)
 
     def _owner(self, given: Any) -> str:
-        """The node that is named as an owner; it is a node of the cluster."""
+        """Add an owner as a cluster node, and return its name."""
         if isinstance(given, dict):
             inner = {key.lower(): value for key, value in given.items()}
             self._node({"Name": inner.get("name"), "State": inner.get("state"), "Build": inner.get("buildnumber")})
@@ -226,7 +226,7 @@ class Told:
         )
 
     def _checkpoint(self, row: Row) -> bool:
-        """One of a registry key: those of cryptographic keys name their provider."""
+        """Add a registry checkpoint. Cryptographic checkpoints, which name a provider, are ignored."""
         if isinstance(row["resource"], dict):
             self._resource({"name": None, **{key.lower(): value for key, value in row["resource"].items()}})
         self.lists_checkpoints = True
@@ -234,12 +234,12 @@ class Told:
         if json_values.text(row.get("key")) or "\\" not in key:
             return True
         if not self._name(row["resource"]):
-            self.cut[f"{key}…"] = None  # whose it is was cut off
+            self.cut[f"{key}…"] = None  # the resource name was truncated
             return True
         return self._more(row["resource"], "RegistryCheckpoints", [self._name(key)])
 
     def _more(self, name: Any, what: str, told: Any) -> bool:
-        """Something of a resource; what another object has is of no use here."""
+        """Append to a list property of a resource. Other kinds of object are of no use here."""
         if isinstance(told, str):
             told = [self._name(told)]
         if not self._entry(self.resources, name):
@@ -256,7 +256,7 @@ class Told:
 
 
 def _listed(given: Any) -> list[Any]:
-    """A list; printed in braces it may be one too."""
+    """Convert to a list, also accepting the printed form `{A, B}`."""
     if isinstance(given, str) and re.fullmatch(r"\{.*\}", given):
         return [each for each in given[1:-1].split(", ") if each]
     return json_values.entries(given)
@@ -266,7 +266,7 @@ def _listed(given: Any) -> list[Any]:
 
 
 def is_database(tree: KeyTree) -> bool:
-    """Whether it is what lies below `HKLM\\Cluster`."""
+    r"""Return whether a tree is the contents of `HKLM\Cluster`."""
     return all(tree.at((name,)) is not None for name in ("Nodes", "Groups", "Resources"))
 
 
@@ -288,7 +288,7 @@ def _several(tree: KeyTree, name: str) -> list[str]:
 
 
 def _parameters(tree: KeyTree | None) -> dict[str, Any]:
-    """What tells whose service it is; the rest may be secret, and nobody asks for it."""
+    """Return only the parameters that identify the service. The others are not needed and may be secret."""
     found = {} if tree is None else {name: _plain(tree, name) for name in ("ServiceName", "InstanceName")}
     return {name: value for name, value in found.items() if isinstance(value, str) and value}
 
@@ -297,7 +297,7 @@ def _parameters(tree: KeyTree | None) -> dict[str, Any]:
 
 
 def gathered(path: str, files: Files, unread: list[Unread]) -> tuple[dict[str, Any], Files]:
-    """What the files tell of the cluster, and those that hold registries. Raises ClusterError where none does."""
+    """Return the cluster document and the registry files. Raises ClusterError if required data is missing."""
     told, registries, others = Told(), Files(), list[Unread]()
     for name, read in files.items():
         try:
@@ -336,7 +336,7 @@ def gathered(path: str, files: Files, unread: list[Unread]) -> tuple[dict[str, A
 
 
 def _take(told: Told, name: str, read: Callable[[], bytes]) -> Callable[[], bytes] | None:
-    """Take what a file tells of the cluster; its reader, if it holds a node's registry."""
+    """Add a file's cluster data. Return its reader if it contains a node's registry."""
     if PurePosixPath(name).suffix.lower() == ".cab":
         raise ValueError(
             f".cab files are not supported; extract it with 'expand -F:* {PurePosixPath(name).name} FOLDER'"
@@ -367,7 +367,7 @@ def _take(told: Told, name: str, read: Callable[[], bytes]) -> Callable[[], byte
 
 
 def whose(file: str, nodes: list[str]) -> tuple[str, str]:
-    """The node that a file is of, by its folders or the beginning of its name, and what else that says."""
+    """Return the node that a file belongs to, by its name prefix or folder, and the rest of its name."""
     *folders, name = file.split("/")
     stem = PurePosixPath(name).stem
     for node in sorted(nodes, key=len, reverse=True):
@@ -385,7 +385,7 @@ def whose(file: str, nodes: list[str]) -> tuple[str, str]:
 
 
 def key_by_name(name: str, checkpoints: list[KeyPath]) -> str:
-    """The checkpointed key, or one above it, that a file is called by; nothing where none is, or several are."""
+    """Return the checkpointed key or ancestor that a file is named after, or "" unless exactly one matches."""
     told = _letters(name)
     above = {key.names[:depth] for key in checkpoints for depth in range(2, len(key) + 1)}
     found = {
@@ -399,7 +399,6 @@ def _letters(text: str) -> str:
 
 
 def reason(error: Exception) -> str:
-    """An error in one line."""
     return " ".join(str(error).split()) or type(error).__name__
 
 

@@ -1,8 +1,8 @@
-"""A real cluster as it was collected: what is known of it, and what is not.
+"""Data model of a real cluster as it was collected.
 
-Names:    those of Windows, found without regard to case.
-Unknown:  a key that is neither in a node's `registry` nor among its `absent` was not collected there, and nothing is
-          claimed of it (`Cluster.key`).
+Names:    Windows names, compared case-insensitively.
+Unknown:  a key that is in neither a node's `registry` nor its `absent` list was not collected there, so nothing is
+          claimed about it.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ class ClusterError(ValueError):
 
 
 class Node(msgspec.Struct, frozen=True):
-    """A node; `build` 0: not told."""
+    """A node. `build` is 0 if unknown."""
 
     name: str
     state: str = ""
@@ -33,7 +33,7 @@ class Node(msgspec.Struct, frozen=True):
 
 
 class Group(msgspec.Struct, frozen=True):
-    """A group (role); `owner` is the node that owns it now, empty where that was not told."""
+    """A group (role). `owner` is its current owner node, or empty if unknown."""
 
     name: str
     owner: str = ""
@@ -43,7 +43,7 @@ class Group(msgspec.Struct, frozen=True):
 
 
 class Resource(msgspec.Struct, frozen=True):
-    """A resource; `checkpoints` are keys below HKEY_LOCAL_MACHINE, physical ones."""
+    """A resource. `checkpoints` are physical keys below HKEY_LOCAL_MACHINE."""
 
     name: str
     group: str = ""
@@ -57,7 +57,7 @@ class Resource(msgspec.Struct, frozen=True):
 
 
 class Quorum(msgspec.Struct, frozen=True):
-    """How votes are counted: the type and the witness as Get-ClusterQuorum tells them, and who has none."""
+    """The quorum type and witness as Get-ClusterQuorum reports them, and the nodes without a vote."""
 
     type: str = ""
     witness: str = ""
@@ -65,7 +65,7 @@ class Quorum(msgspec.Struct, frozen=True):
 
 
 class StateChange(msgspec.Struct, frozen=True):
-    """What an event log tells: the resource came into that state on that node."""
+    """An event log entry: a resource entered a state on a node."""
 
     time: datetime
     resource: str
@@ -74,16 +74,16 @@ class StateChange(msgspec.Struct, frozen=True):
 
 
 class Unread(msgspec.Struct, frozen=True):
-    """A file of which nothing was taken, and why."""
+    """A file that was not used, and the reason."""
 
     file: str
     why: str
 
 
 class Local(msgspec.Struct):
-    """The collected part of one node's registry: `tops` are the keys that were taken whole.
+    """The collected part of one node's registry. `tops` are the keys that were collected with all their contents.
 
-    `disputed`: the values, by key and name, on which two of its files disagree, each with the file that was read later.
+    `disputed` maps each (key, value name) on which two of its files disagree to the file that was read later.
     """
 
     tree: KeyTree = EMPTY
@@ -93,15 +93,15 @@ class Local(msgspec.Struct):
     disputed: dict[tuple[KeyPath, str], str] = {}
 
     def key(self, key: KeyPath) -> KeyTree | None:
-        """What stands at a key that is `known`; None where the node has no such key."""
+        """Return the contents of a `known` key, or None if the node does not have it."""
         return self.tree.at(key)
 
     def known(self, key: KeyPath) -> bool:
-        """Whether the node was asked for it."""
+        """Return whether collection on this node covered the key, even if it was absent."""
         return any(top.covers(key) for top in (*self.tops, *self.absent))
 
     def written_at(self, key: KeyPath) -> datetime | None:
-        """When the key, or the nearest one above it that is there, was last written."""
+        """Return the last write time of the key or its nearest existing ancestor."""
         while len(key):
             if self.tree.at(key) is not None:
                 return self.written.get(key)
@@ -110,7 +110,7 @@ class Local(msgspec.Struct):
 
 
 class Cluster(msgspec.Struct, frozen=True):
-    """All that is known. `states` are in order of time, and reach back to `states_since` (None: not collected)."""
+    """A collected cluster. `states` are in time order and go back to `states_since` (None: not collected)."""
 
     name: str
     nodes: tuple[Node, ...]
@@ -127,7 +127,7 @@ class Cluster(msgspec.Struct, frozen=True):
         return next((group for group in self.groups if same(group.name, name)), None)
 
     def conflicts(self) -> list[str]:
-        """One line for each file that contradicts another export of the same node."""
+        """Return one line for each file that contradicts another export of the same node."""
         found: dict[tuple[str, str], list[str]] = {}
         for node, local in self.registry.items():
             for (key, name), file in local.disputed.items():
@@ -138,26 +138,26 @@ class Cluster(msgspec.Struct, frozen=True):
         ]
 
     def host(self, resource: Resource) -> str:
-        """The node that owns its group; empty where that is not known."""
+        """Return the resource's owner node, or "" if it is unknown."""
         group = self.group(resource.group)
         return "" if group is None else group.owner
 
     def runs(self, resource: Resource) -> bool:
-        """Whether it is known in which state it is, and on which node."""
+        """Return whether the resource's state and owner node are both known."""
         return bool(resource.state) and self.host(resource) in self.registry
 
     def owners(self, resource: Resource) -> tuple[str, ...]:
-        """The nodes that may host it."""
+        """Return the resource's possible owners."""
         return resource.possible_owners or tuple(node.name for node in self.nodes)
 
 
 def same(one: str, other: str) -> bool:
-    """Whether Windows takes two names for equal."""
+    """Compare two names case-insensitively, as Windows does."""
     return upcase(one) == upcase(other)
 
 
 def differ(one: Value | None, other: Value | None, *, same_node: bool = False) -> bool:
-    """Whether two values that are not identical are different settings. Secrets are compared by their hashes.
+    """Return whether two non-identical values are different settings. Secrets are compared by their hashes.
 
     The collector applies the same rules on every node, so a value that it masked on only one of them differs. Of two
     exports of the `same_node`, one may simply not have been masked.
@@ -171,18 +171,18 @@ def differ(one: Value | None, other: Value | None, *, same_node: bool = False) -
 
 
 def mask_of(value: Value) -> str | None:
-    """The text that the collector put in place of a secret; None: the value is no secret."""
+    """Return the collector's replacement text for a secret, or None if the value is not masked."""
     plain = value.plain() if value.type == Type.SZ else None
     return plain if isinstance(plain, str) and plain.startswith(MASKED) else None
 
 
 def named(name: str, known: Iterable[str]) -> str:
-    """The name as the cluster writes it; itself where it knows none."""
+    """Return the spelling of `name` in `known`, or `name` itself if there is none."""
     return next((each for each in known if same(each, name)), name)
 
 
 def key_of(text: str) -> KeyPath | None:
-    """A key below HKEY_LOCAL_MACHINE however people write it; None for what is none."""
+    """Parse a key below HKEY_LOCAL_MACHINE in any common notation. Return None if it names no key."""
     text = text.strip().replace("HKLM:", "HKLM").strip("\\")
     root, _, rest = text.partition("\\")
     names = [name for name in (rest if upcase(root) in ("HKLM", "HKEY_LOCAL_MACHINE") else text).split("\\") if name]

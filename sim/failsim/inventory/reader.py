@@ -1,6 +1,6 @@
-"""A collected cluster, read as far as it goes: what is not understood is named, never guessed.
+"""Reads a collected cluster. Data that is not understood is reported, never guessed.
 
-Errors: `ClusterError` for what holds no cluster at all. A file that cannot be read is among `unread`.
+Errors: `ClusterError` if the input contains no cluster at all. Unreadable files are listed in `unread`.
 """
 
 from __future__ import annotations
@@ -63,7 +63,7 @@ _NO_NODE_NAME = re.compile(
 
 
 def read_cluster(path: str | Path) -> Cluster:
-    """What was collected in a folder, or a `.zip` of one. Raises ClusterError."""
+    """Read a collected cluster from a folder or a `.zip` of one. Raises ClusterError."""
     files = files_of(Path(path))
     about = next((name for name in files if name.lower() == ABOUT), None)
     unread: list[Unread] = []
@@ -146,7 +146,6 @@ def _nodes(given: dict[str, Any]) -> tuple[Node, ...]:
 
 
 def _quorum(given: dict[str, Any]) -> Quorum | None:
-    """None where nobody told it."""
     told = json_values.table(given.get("quorum"))
     nodes = map(json_values.table, json_values.entries(given.get("nodes")))
     without = tuple(
@@ -193,9 +192,9 @@ def _resources(given: dict[str, Any]) -> tuple[Resource, ...]:
 
 
 def _viewed(resource: Resource, host: Local) -> Resource:
-    """A checkpoint can be of a 32-bit program's keys (MS-CMRP 3.1.4.3.1.28), which its name does not tell.
+    """Resolve checkpoints of 32-bit programs (MS-CMRP 3.1.4.3.1.28), which the key name does not identify.
 
-    Assumed: it is where its host has only those.
+    Assumed: a checkpoint is 32-bit if the owner node has only the 32-bit key.
     """
     keys = []
     for key in resource.checkpoints:
@@ -210,7 +209,7 @@ def _keys(given: Any) -> tuple[KeyPath, ...]:
 
 
 def _take(local: Local, name: str, data: bytes, key: str) -> None:
-    """Add what a file holds to what is known of a node. Raises ValueError for one that cannot be read."""
+    """Add a registry file to a node's data. Raises ValueError if it cannot be read."""
     earlier, count = local.tree, len(local.tops)
     alone = _take_hive(local, data, key) if data[:4] == SIGNATURE else _take_text(local, data)
     for top in local.tops[count:]:
@@ -221,7 +220,7 @@ def _take(local: Local, name: str, data: bytes, key: str) -> None:
 
 
 def _disagreements(key: KeyPath, one: KeyTree, other: KeyTree) -> Iterator[tuple[KeyPath, str]]:
-    """The values in or below a key that are not the same in two exports of it."""
+    """Yield the values in or below a key that differ between two exports of it."""
     for change in diff(one.at(key) or EMPTY, other.at(key) or EMPTY):
         if change.name is not None and differ(change.before, change.after, same_node=True):
             yield KeyPath((*key.names, *change.path)), change.name

@@ -1,15 +1,14 @@
-"""A scenario that begins as a collected cluster stands: its document, and the files beside it.
+"""Converts a collected cluster into a scenario that starts in the same state: a document and `.reg` files.
 
-Left out, and said: types that nobody knows here.
-Offline:  what is not online today is offline when time starts, or Failed if it is Failed today. What is online and
-          depends on it needs it not: it is one of several, any of which will do ('or'), and the dependency is left
-          out.
-Assumed:  an offline resource's checkpoint holds what stands on its owner: the image itself was not collected.
-Missing:  a checkpoint whose key its host lacks saves nothing, and still has its image, which the next online brings
-          back. An offline resource stands for it, so that nothing below the key is called kept.
-Unknown:  what a node was not asked for, and no checkpoint holds, has values there that are like nobody else's, so that
-          nothing is called the same on every node that may not be. So has a value on which two exports of
-          a node disagree. `collected` lists what each node was asked for: every other key is unknown.
+Types:    unknown resource types are omitted and reported.
+Offline:  a resource that is not online starts Offline, or Failed if it is Failed now. If an online resource depends on
+          it, that must be an 'or' dependency, and it is omitted.
+Assumed:  an offline resource's checkpoint matches its owner's registry, because the image itself was not collected.
+Missing:  a checkpoint whose key is missing on the owner saves nothing, but its image is restored at the next online. An
+          offline resource represents it, so that nothing below the key is reported as kept.
+Unknown:  keys that were not collected on a node and are not checkpointed get placeholder values that equal no others,
+          so they are never reported as the same on every node. So does a value on which two exports of a node disagree.
+          `collected` lists the keys collected on each node; every other key is unknown.
 """
 
 from __future__ import annotations
@@ -39,13 +38,13 @@ RELEASES = (
     (2195, "nt4", "2000"),
     (1, "nt4", "NT 4.0"),
 )
-"""The build that a release has at least, its generation and its name."""
+"""The minimum build, profile and name of each release."""
 DATABASE = ("Cluster",)
 NODES, DISK, SHARE = "NodeMajority", "NodeAndDiskMajority", "NodeAndFileShareMajority"
 QUORUMS = (NODES, DISK, SHARE, "DiskOnly")
-"""How votes are counted, by the words of Get-ClusterQuorum."""
+"""The quorum types, as Get-ClusterQuorum names them."""
 UNKNOWN = NOT_COLLECTED
-"""The data of a value that a node may have or not."""
+"""Placeholder data for a value that a node may or may not have."""
 NUMBERS = (
     "RestartAction",
     "RestartThreshold",
@@ -54,17 +53,17 @@ NUMBERS = (
     "RetryPeriodOnFailure",
     "PendingTimeout",
 )
-"""The common properties that decide what becomes of a resource that fails."""
+"""The common properties that control how a failed resource is restarted."""
 OF_GROUPS = ("AutoFailbackType", "FailbackWindowStart", "FailbackWindowEnd", "FailoverThreshold", "FailoverPeriod")
-"""Those that decide where a group goes, and whether it returns."""
+"""The group properties that control failover and failback."""
 COMMON = frozenset(map(upcase, (*NUMBERS, "Description", "LooksAlivePollInterval", "IsAlivePollInterval")))
 NAMES = frozenset(map(upcase, ("ServiceName", "InstanceName", "Name", "VirtualServerName")))
-"""The private properties by which commands find a resource: a mask must not be taken for such a name."""
+"""The private properties by which commands find a resource. A mask must not be mistaken for such a name."""
 ONLINE, FAILED = "Online", "Failed"
 
 
 class Imported(msgspec.Struct, frozen=True):
-    """`document` is the scenario's, `files` stand beside it, `notes` say what was left out or assumed."""
+    """A scenario document, its accompanying files, and notes on what was omitted or assumed."""
 
     document: dict[str, Any]
     files: dict[str, bytes]
@@ -72,7 +71,7 @@ class Imported(msgspec.Struct, frozen=True):
 
 
 def imported(cluster: Cluster, folder: str) -> Imported:
-    """The scenario, whose `.reg` files lie in `folder` beside it. Raises ClusterError."""
+    """Build the scenario, with its `.reg` files in the relative path `folder`. Raises ClusterError."""
     nodes = [node.name for node in cluster.nodes]
     notes: list[str] = []
     cluster = _told(cluster, notes)
@@ -112,7 +111,7 @@ def imported(cluster: Cluster, folder: str) -> Imported:
 
 
 def _told(cluster: Cluster, notes: list[str]) -> Cluster:
-    """The cluster with what nobody told of it: what has no state is online, where the first preferred owner is."""
+    """Fill in missing data: by default a resource is online, and a group is on its first preferred owner."""
     silent = [each.name for each in cluster.resources if not each.state]
     if silent:
         notes.append(
@@ -143,7 +142,7 @@ def _told(cluster: Cluster, notes: list[str]) -> Cluster:
 
 
 def _collected(cluster: Cluster) -> dict[str, list[str]]:
-    """The keys that were read completely: those of every node under `all`, then each node's others."""
+    """Return the fully collected keys: those common to all nodes under `all`, then each node's others."""
     asked = {
         node: dict.fromkeys(key for key in (*local.tops, *local.absent) if key.names and key.folded[0] != "CLUSTER")
         for node, local in cluster.registry.items()
@@ -154,7 +153,7 @@ def _collected(cluster: Cluster) -> dict[str, list[str]]:
 
 
 def _files(cluster: Cluster, folder: str, notes: list[str]) -> dict[str, bytes]:
-    """Each node's registry."""
+    """Return a `.reg` file for each node."""
     files = {}
     bare = outside_checkpoints(cluster).values()
     loose = {top: _together(tree.at(top) for tree in bare) for top, _ in outside(cluster)}
@@ -181,7 +180,7 @@ def _files(cluster: Cluster, folder: str, notes: list[str]) -> dict[str, bytes]:
 
 
 def _with_checkpoints(cluster: Cluster, node: str) -> KeyTree:
-    """What a node has, and each checkpointed key that it was not asked for, or lacks: a checkpoint needs its key."""
+    """Return a node's registry plus its uncollected or missing checkpointed keys, which checkpoints need."""
     local = cluster.registry[node]
     tree = local.tree
     for resource in cluster.resources:
@@ -194,7 +193,7 @@ def _with_checkpoints(cluster: Cluster, node: str) -> KeyTree:
 
 
 def _together(trees: Iterable[KeyTree | None]) -> KeyTree:
-    """The keys and values that any of them has, as the first has them."""
+    """Merge trees. On a conflict, the first tree wins."""
     values: dict[str, tuple[str, Value]] = {}
     keys: dict[str, tuple[str, list[KeyTree]]] = {}
     for tree in filter(None, trees):
@@ -206,7 +205,7 @@ def _together(trees: Iterable[KeyTree | None]) -> KeyTree:
 
 
 def _unknown(tree: KeyTree) -> KeyTree:
-    """The same names, with data that is like nobody else's."""
+    """Return the tree with all data replaced by the unknown placeholder."""
     return KeyTree.built(
         ((name, Value.sz(UNKNOWN)) for name, _ in tree.values.items()),
         ((name, _unknown(below)) for name, below in tree.keys.items()),
@@ -214,13 +213,13 @@ def _unknown(tree: KeyTree) -> KeyTree:
 
 
 def _numbers(properties: dict[str, object], names: tuple[str, ...]) -> dict[str, Any]:
-    """Those that somebody has set; -1 and its like stand for what the type has."""
+    """Return the properties that are explicitly set. Values such as -1 mean the type's default."""
     told = {name: properties.get(name) for name in names}
     return {name: each for name, each in told.items() if type(each) is int and 0 <= each < 0xFFFFFFFF}
 
 
 def _properties(resource: Resource) -> dict[str, Any]:
-    """What the scenario language knows of its properties."""
+    """Return the resource's properties that scenarios support."""
     found = _numbers(resource.properties, NUMBERS)
     told = {name: each for name, each in resource.parameters.items() if not str(each).startswith(MASKED)}
     if service := service_of(resource.type, told.get):
@@ -229,7 +228,7 @@ def _properties(resource: Resource) -> dict[str, Any]:
 
 
 def _parameters(resource: Resource, properties: dict[str, Any]) -> dict[str, Any]:
-    """Its private properties that are not among `properties`, as a scenario writes registry data."""
+    """Return the private properties that are not in `properties`, in the scenario's notation for registry data."""
     found: dict[str, Any] = {}
     taken = {*COMMON, *map(upcase, properties), ""}
     for name, told in resource.parameters.items():
@@ -256,7 +255,7 @@ def _data(told: object) -> Any:
 
 
 def _quorum(cluster: Cluster, nodes: list[str]) -> dict[str, Any]:
-    """How votes are counted. A witness in the cloud counts as a share does; which it is, its resource tells."""
+    """Return the quorum settings. The witness resource determines the model; a cloud witness counts as a share."""
     told = cluster.quorum
     if told is None:
         return {}
@@ -274,7 +273,7 @@ def _quorum(cluster: Cluster, nodes: list[str]) -> dict[str, Any]:
 
 
 def _generation(cluster: Cluster) -> dict[str, Any]:
-    """By the oldest node, as the cluster itself works; where none tells its build, what a scenario has by itself."""
+    """Return the profile and release of the oldest node, as the cluster does, or the default if no build is known."""
     build = min((node.build for node in cluster.nodes if node.build), default=0)
     found = ({"profile": profile, "release": release} for least, profile, release in RELEASES if build >= least)
     return next(found, {"profile": "wsfc"})
@@ -292,7 +291,7 @@ def _group(cluster: Cluster, group: Group, nodes: list[str], notes: list[str]) -
     found["resources"] = {each.name: _resource(cluster, each, members, nodes, notes) for each in members}
     for each in members:
         if keys := _without_key(cluster, each):
-            # The image is still there, and comes back at the next online; nothing is saved to it.
+            # The image still exists and is restored at the next online, but nothing is saved to it.
             name = f"Checkpoint of {each.name} without its key"
             found["resources"][name] = {"state": "Offline", "checkpoints": [str(key) for key in keys]}
             told = ", ".join(map(str, keys))
@@ -305,7 +304,7 @@ def _group(cluster: Cluster, group: Group, nodes: list[str], notes: list[str]) -
 
 
 def _without_key(cluster: Cluster, resource: Resource) -> list[KeyPath]:
-    """The checkpointed keys that the node that runs it does not have."""
+    """Return the resource's checkpointed keys that are missing on its owner node."""
     there = cluster.registry.get(cluster.host(resource))
     if there is None or resource.type == "Physical Disk":
         return []

@@ -1,1 +1,1 @@
-"""PowerShell: what a script of it asks for, by the rules of Windows PowerShell 5.1."""
+"""A PowerShell interpreter that follows the rules of Windows PowerShell 5.1."""

@@ -1,4 +1,4 @@
-"""A PowerShell script as the world runs it: see `failsim.shells.protocol`."""
+"""The simulator's interface to a PowerShell script (see `failsim.shells.protocol`)."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from failsim.syntax.powershell.parser import Reader, version_of
 
 
 class Script:
-    """A machine that shares its state with its copies until one of them goes on."""
+    """A resumable script whose state is copy-on-write."""
 
     __slots__ = ("_key", "_shared", "_state", "disks")
 
@@ -29,7 +29,7 @@ class Script:
         self._key: object = None
 
     def resume(self, answer: Answer | None) -> Ask:
-        """Go on until the script asks for something."""
+        """Run until the script's next request."""
         if self._shared:
             self._state, self._shared = copied(self._state, {}), False
         self._key = None
@@ -40,18 +40,17 @@ class Script:
 
     @property
     def reached(self) -> int:
-        """The line that runs now."""
+        """The current line number."""
         return self._state.line()
 
     def copy(self) -> Script:
-        """The same script at the same point."""
         self._shared = True
         other = Script(self._state)
         other._shared, other._key, other.disks = True, self._key, self.disks
         return other
 
     def key(self) -> object:
-        """All that its future depends on."""
+        """Return a state key that covers everything that affects the script's future behavior."""
         if self._key is None:
             state = self._state
             counted = tuple(getattr(state, name) for name in Shell.__slots__ if name not in _NOT_COUNTED)
@@ -61,7 +60,7 @@ class Script:
         return self._key
 
     def follow(self, before: Machine) -> None:
-        """Begin where another script has ended in the same window: its variables and functions are there."""
+        """Inherit the variables and functions of an earlier script in the same console."""
         assert isinstance(before, Script)
         ended, state = copied(before._state, {}), self._state
         for name in ("variables", "kinds", "functions"):
@@ -70,22 +69,22 @@ class Script:
         state.run_frame().process = ended.processes[None]
 
     def written(self) -> str:
-        """What it has written, an object a line, where it collects that."""
+        """Return the collected output, one object per line."""
         known = [item for item in self._state.result or () if type(item) is not Unknown]
         return "\n".join([*map(text_of, known), *self._state.said])
 
     def hidden(self) -> str:
-        """What the rest of that depends on, which is not known; empty: there is no more."""
+        """Return why part of the output is unknown, or "" if all of it is known."""
         return next((item.why for item in self._state.result or () if type(item) is Unknown), "")
 
     def unsure(self) -> str:
-        """What its exit status depends on, which is not known; empty: it is known."""
+        """Return why the exit code is unknown, or "" if it is known."""
         well = self._state.well
         return well.why if type(well) is Unknown else ""
 
 
 _NOT_COUNTED = ("surroundings", "asks", "answer", "wanted", "said", "disks", "evidence", "passed_over")
-"""The same in all runs of a script, over when it waits, lent to it, or compared in a form of its own."""
+"""Fields left out of the state key: constant across runs, transient, borrowed, or compared separately."""
 
 
 def _leaf(value: Any) -> Any:
@@ -93,7 +92,7 @@ def _leaf(value: Any) -> Any:
 
 
 def script(text: str, surroundings: Surroundings, *, collects: bool = False) -> Script:
-    """A script before its first command. Raises SyntaxProblem."""
+    """Compile a script and prepare it to run. Raises ParseError."""
     reader, compiler = Reader(text), Compiler(text)
     shell = Running(compiler.script(reader.whole()), surroundings, collects=collects)
     launch(shell)
@@ -107,7 +106,7 @@ def script(text: str, surroundings: Surroundings, *, collects: bool = False) -> 
 
 
 def changes(text: str, surroundings: Surroundings) -> list[tuple[int, str]]:
-    """What would change something in a script, by its line, whether it comes to that or not. Raises SyntaxProblem."""
+    """Return the line and text of each command that could change something, reached or not. Raises ParseError."""
     shell = Running(Compiler(text).script(Reader(text).whole()), surroundings)
     found = skipped.Survey(shell, shell.root).of(shell.code.whole)
     return sorted(found.changes)

@@ -1,4 +1,4 @@
-"""Whether PowerShell knows all that a text has typed, and nothing is missing that an earlier line may have set."""
+"""Checks whether a PowerShell snippet is self-contained: it has no unknown commands and no unset variables."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from failsim.syntax.powershell.parser import read
 
 
 def knows(text: str) -> bool:
-    """Whether a text is a script all of whose commands are known: no sentence is one."""
+    """Return whether a text parses as a script with only known commands, which rules out prose."""
     try:
         script = read(text)
     except SyntaxProblem:
@@ -26,7 +26,7 @@ def knows(text: str) -> bool:
 
 
 def runs_alone(text: str) -> bool:
-    """Whether it is one that leaves nothing but what it changes. Raises CommandError for a variable that is not set."""
+    """Return whether a known script sets no state for later lines. Raises CommandError for an unset variable."""
     if not knows(text):
         return False
     script = read(text)
@@ -39,7 +39,7 @@ def runs_alone(text: str) -> bool:
 
 
 def _leaves_something(node: Node) -> bool:
-    """Whether a statement does nothing but matter to later ones."""
+    """Return whether a statement only sets up state for later statements."""
     if node[0] == "pipeline" and len(node[2]) == 1:
         name = node[2][0][3]
         return name[0] == "const" and ALIASES.get(str(name[2]).lower(), str(name[2])).lower() in _LEAVE
@@ -51,7 +51,7 @@ _LEAVE = ("set-location", "push-location", "pop-location", "new-psdrive", "set-v
 
 
 class _Found:
-    """`known`: no command in a text is unknown. `variable`: one that nothing has set."""
+    """A syntax tree visitor. `known`: all commands are known. `variable`: the first unset variable."""
 
     def __init__(self) -> None:
         self.known = True
@@ -60,7 +60,6 @@ class _Found:
         self.functions: set[str] = set()
 
     def read(self, node: Any) -> None:
-        """Take up what stands in a part of the tree."""
         if isinstance(node, list):
             for each in node:
                 self.read(each)

@@ -1,6 +1,6 @@
-"""Other programs that PowerShell starts: cmd.exe's machine runs them, so that they do the same in both shells.
+"""Runs native programs through the cmd.exe interpreter, so that they behave the same in both shells.
 
-Sources:  about_Redirection, about_Automatic_Variables ($LASTEXITCODE); recorded answers of the shell.
+Sources:  about_Redirection, about_Automatic_Variables ($LASTEXITCODE); recorded PowerShell output.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from failsim.shells.protocol import End, Enter, PassOver, Say, nested
 
 
 def start(shell: Shell, stage: Stage, text: str) -> None:
-    """Start a program, which reads what came through the pipe."""
+    """Start a program with the pipeline input as its stdin."""
     line = stage.call.line
     known = {name: value for name, value in shell.process.environment.items() if type(value) is str}
     inputs = replace(shell.surroundings.inputs, arguments=(), call="", environment=known)
@@ -62,7 +62,7 @@ def go_on(shell: Shell, stage: Stage, machine: Batch, begun: bool) -> None:
 
 
 def _ended(shell: Shell, stage: Stage, machine: Batch) -> None:
-    """What it has said comes line by line, and its status is kept."""
+    """Store the program's exit code and write its output line by line."""
     status = machine.status
     unsure = _unknown(machine, status) if isinstance(status, Unsure) else None
     shell.status = int(status) if unsure is None else unsure
@@ -74,7 +74,7 @@ def _ended(shell: Shell, stage: Stage, machine: Batch) -> None:
 
 
 def _line(machine: Batch, line: str) -> Any:
-    """A line that a program has printed, as far as it is known."""
+    """Convert an output line to a string, or to Unknown or Assumed if it contains uncertain parts."""
     found = unknowns.UNKNOWN.search(line) or unknowns.DOUBTFUL.search(line)
     if found is None:
         return line

@@ -1,6 +1,6 @@
-"""Objects from texts: `Import-Csv`, `ConvertFrom-Csv`, `ConvertFrom-Json`, `ConvertFrom-StringData`.
+"""Cmdlets that parse and search text: CSV, JSON, `ConvertFrom-StringData` and `Select-String`.
 
-Sources:  the pages of the four cmdlets.
+Sources:  the cmdlets' documentation.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ def _keep(_: Shell, stage: Stage, item: Any) -> None:
 
 
 def _whole(shell: Shell, stage: Stage) -> str | None:
-    """The text that has come, line below line; None: nobody knows it, nor what it holds."""
+    """Return the buffered input as one string. If any of it is unknown, output Unknown and return None."""
     unknown = next((one for one in stage.kept if type(one) is Unknown), None)
     if unknown is not None:
         shell.write([unknown], stage.out)
@@ -66,7 +66,7 @@ def _whole(shell: Shell, stage: Stage) -> str | None:
 
 
 def _import(shell: Shell, stage: Stage, item: Any) -> None:
-    """The file beside the script."""
+    """Run `Import-Csv` on a file in the script's folder."""
     path = stage.given.get("Path", stage.given.get("LiteralPath", None if item is NOTHING else item))
     for name in each(path):
         text = files.read(shell, stage, text_of(name))
@@ -105,7 +105,7 @@ def _end_json(shell: Shell, stage: Stage) -> None:
 
 
 def _end_to_json(shell: Shell, stage: Stage) -> None:
-    """`ConvertTo-Json`: one object alone, several as a list. What lies deeper than `-Depth` is its text."""
+    """Output one object as JSON, or several as an array. Objects nested deeper than `-Depth` become strings."""
     if not stage.kept:
         return
     unknown = next((one for one in stage.kept if type(one) is Unknown), None)
@@ -151,7 +151,7 @@ def _of_json(found: Any) -> Any:
 
 
 def _end_data(shell: Shell, stage: Stage) -> None:
-    """`Name = Value`, a line each; a backslash escapes."""
+    """Parse one `Name = Value` per line, with backslash escapes."""
     for text in stage.kept if _whole(shell, stage) is not None else ():
         lines = [line.strip() for line in text.splitlines() if line.strip() and not line.lstrip().startswith("#")]
         pairs = [line.partition("=")[::2] for line in lines]
@@ -159,7 +159,7 @@ def _end_data(shell: Shell, stage: Stage) -> None:
 
 
 def _find(shell: Shell, stage: Stage, item: Any) -> None:
-    """`Select-String PATTERN`: the lines that have it, of what comes or of a file."""
+    """Run `Select-String` on pipeline input or on files."""
     given = stage.given
     lines = [given.get("InputObject")] if item is NOTHING else [item]
     if item is NOTHING and (paths := given.get("Path", given.get("LiteralPath"))) is not None:

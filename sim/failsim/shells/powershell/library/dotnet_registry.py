@@ -1,4 +1,4 @@
-r"""The registry as .NET has it: `[Microsoft.Win32.Registry]::SetValue(...)`, `$key.SetValue(...)`.
+"""The .NET registry API: `[Microsoft.Win32.Registry]::SetValue(...)` and `$key.SetValue(...)`.
 
 Sources:  the methods of Microsoft.Win32.Registry and RegistryKey.
 """
@@ -22,11 +22,9 @@ from failsim.shells.powershell.runtime.values import NOTHING, Thing, Trouble, Un
 from failsim.shells.protocol import NOT_THERE
 from failsim.shells.reasons import MARK_HARMLESS, Reason
 
-# --- .NET's own way -----------------------------------------------------------------------------------------
-
 
 def registry_call(shell: Shell, frame: Run, name: str, given: list[Any], text: str) -> None:
-    """`[Microsoft.Win32.Registry]::SetValue(KEY, NAME, DATA, KIND)` and `GetValue`. Raises Trouble."""
+    """Call `[Microsoft.Win32.Registry]::SetValue(KEY, NAME, DATA, KIND)` or `GetValue`. Raises ScriptError."""
     key = text_of(given[0]) if given else ""
     if not key.lower().startswith("hkey_"):
         text = "Registry key name must start with a valid base key name."
@@ -78,7 +76,7 @@ def _value_of_then(shell: Shell, frame: Run, key: KeyPath, name: str, default: A
 
 
 def opened(shell: Shell, name: str, given: list[Any]) -> Thing:
-    """`[Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey(HIVE, MACHINE)`, `OpenBaseKey(HIVE, VIEW)`. Raises Trouble."""
+    """Call `RegistryKey.OpenRemoteBaseKey(HIVE, MACHINE)` or `OpenBaseKey(HIVE, VIEW)`. Raises ScriptError."""
     words = [text_of(each_one).lower() for each_one in given]
     elsewhere = name.lower() == "openremotebasekey"
     if name.lower() not in ("openremotebasekey", "openbasekey") or words[:1] != ["localmachine"]:
@@ -95,7 +93,7 @@ _READS = ("getvalue", "getvaluekind", "getvaluenames", "getsubkeynames")
 
 
 def asks(of: Thing, method: str) -> bool:
-    """Whether a method of a key needs the registry."""
+    """Return whether a method of a key accesses the registry."""
     return of.kind == members.KEY and method in (
         *_READS,
         "setvalue",
@@ -108,7 +106,7 @@ def asks(of: Thing, method: str) -> bool:
 
 
 def key_call(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any], text: str) -> None:
-    """`$key.SetValue(NAME, DATA, KIND)` and its like. Raises Trouble."""
+    """Call a method of an open key, such as `$key.SetValue(NAME, DATA, KIND)`. Raises ScriptError."""
     key, node = below(text_of(of.get("Name")).partition("\\")[2]), of.get(members.NODE)
     name = text_of(given[0]) if given else ""
     under = physical(KeyPath((*key.names, *below(name).names)), of.get(members.VIEW) or NATIVE)
@@ -124,7 +122,7 @@ def key_call(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any],
     if not of.get(members.WRITABLE):
         raise Trouble("KeyNotWritable", "Cannot write to the registry key.", "System.UnauthorizedAccessException")
     frame.values.append(NOTHING)
-    if method == "createsubkey":  # which hands the key on
+    if method == "createsubkey":  # returns the new key
         look(shell, QueryKey(target(under, node), listing=Listing.VALUES), "opened", [frame, under, node, True])
     if method == "setvalue":
         _write_value(shell, key, name, given[1:], text, node)
@@ -141,7 +139,7 @@ def key_call(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any],
 
 
 def _delete_if_there_then(shell: Shell, text: str, request: DeleteValue | DeleteKey) -> None:
-    """With `throwOnMissing` false, a name that is not there is no error. It may be misspelt, so it is unresolved."""
+    """Delete with `throwOnMissing` false. A missing name is no error, but is unresolved: it may be a typo."""
     answer, at = shell.answer, request.target
     assert answer is not None
     there = answer.error != NOT_THERE
@@ -173,14 +171,14 @@ def _opened_then(shell: Shell, frame: Run, key: KeyPath, node: str | None, writa
 
 
 def written_to(of: Any, method: str) -> Any:
-    """The object of a method call. A key that may not exist is assumed to exist when the method writes to it."""
+    """Return the receiver of a method call. A key that may not exist is assumed to exist if the method writes."""
     if type(of) is Unknown and method in ("setvalue", "createsubkey"):
         return next((case for case in of.among if isinstance(case, Thing) and case.kind == members.KEY), of)
     return of
 
 
 def _read_anew_then(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any]) -> None:
-    """An open key shows what the registry holds now."""
+    """Read from an open key, which reflects the current state of the registry."""
     things = shell.answer.things if shell.answer is not None else ()
     now = key_thing(things[0], around(shell, of.get(members.NODE))) if things else of
     frame.values[-1] = builtin_methods.call(now, method, given)

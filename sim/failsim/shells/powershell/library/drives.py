@@ -1,7 +1,7 @@
-"""The item cmdlets on paths that are not below HKEY_LOCAL_MACHINE: files, variables, and drives that are not modelled.
+"""The item cmdlets on paths outside HKEY_LOCAL_MACHINE: files, variables, and drives that are not modelled.
 
-Changing a file, a variable or a user's own key is harmless, because no cluster restores those. What any other drive
-holds (`Cert:`, `WSMan:`, `IIS:`, ...) is unknown, and a change to it is unresolved.
+Changing a file, a variable or a per-user key is harmless, because no cluster restores those. The contents of any other
+drive (`Cert:`, `WSMan:`, `IIS:`, ...) are unknown, and a change to it is unresolved.
 
 Sources:  about_Providers, about_Environment_Provider, about_Variable_Provider.
 """
@@ -22,7 +22,7 @@ from failsim.shells.powershell.runtime.values import Assumed, Thing, Trouble, Un
 from failsim.shells.reasons import MARK_HARMLESS, Reason, prefixed
 
 _OF_SCRIPT = re.compile(r"(env|variable|function):\\?([^*?\[]+)\Z", re.IGNORECASE)
-"""One item on the drives that hold what a script has set."""
+r"""Matches one variable or function of the script, such as `Env:\PATH`."""
 
 _OF_FILES = ("isreadonly", "attributes", "lastwritetime", "lastaccesstime", "creationtime", "")
 """Properties that a file has."""
@@ -32,13 +32,13 @@ _MEANT = re.compile(
     r"|(?!(?:env|variable|function|alias|cert|wsman|iis|temp|hk\w+|microsoft[\w.]*|registry):)[a-z]\w+:(?![:]|\\\\)",
     re.IGNORECASE,
 )
-"""A key without its colon, or a drive that Windows does not have."""
+r"""Matches a likely mistyped key: `HKLM\SOFTWARE` without the colon, or a drive that Windows does not have."""
 
 _OF_USERS = re.compile(r"(?:[\w.]+\\)?(?:registry::)?(?:HKCU|HKU|HKEY_CURRENT_USER|HKEY_USERS)\b", re.IGNORECASE)
 
 
 def _whole(shell: Shell, path: Any) -> str:
-    """A path as text. A relative one is joined to the current location, unless that is a folder. Raises Unclear."""
+    """Return a path as text, joined to the current location unless that is a folder. Raises UnknownValueError."""
     text = text_of(path.get("PSPath") or path if isinstance(path, Thing) else path)
     here = shell.process.location[-1]
     if type(here) is Assumed and not ABSOLUTE.match(text):
@@ -47,7 +47,7 @@ def _whole(shell: Shell, path: Any) -> str:
 
 
 def exists(shell: Shell, path: Any) -> Any:
-    """Whether there is something at a path that is no key of the machine; Unknown: nobody knows here."""
+    """Return whether a path outside HKLM exists, or Unknown."""
     text = _whole(shell, path)
     if is_other_root(text):
         return Unknown(f"depends on {text}, which is not simulated")
@@ -63,7 +63,7 @@ def exists(shell: Shell, path: Any) -> Any:
 
 
 def test(shell: Shell, path: Any, kind: str) -> Any:
-    """`Test-Path`. `kind`: `any`, `container` or `leaf`."""
+    """Run `Test-Path`. `kind` is `any`, `container` or `leaf`."""
     there, text = exists(shell, path), _whole(shell, path)
     if there is not True or kind == "any":
         return there
@@ -75,7 +75,7 @@ def test(shell: Shell, path: Any, kind: str) -> Any:
 
 
 def _is_file(shell: Shell, path: str) -> bool:
-    """Whether the path is a file that the script has written, or one that lies beside it."""
+    """Return whether the path is a file that the script wrote, or one in the script's folder."""
     return bool(PureWindowsPath(path).suffix) and shell.surroundings.held(path, shell.disks, shell.here) is not None
 
 
@@ -84,7 +84,7 @@ def _variable(own: re.Match[str]) -> str:
 
 
 def read(shell: Shell, stage: Stage, path: Any) -> None:
-    """`Get-Item`, `Get-ChildItem`, `Get-ItemProperty` and `Get-ItemPropertyValue`."""
+    """Run `Get-Item`, `Get-ChildItem`, `Get-ItemProperty` or `Get-ItemPropertyValue`."""
     text, there = _whole(shell, path), exists(shell, path)
     own = _OF_SCRIPT.match(text)
     lists = stage.does == "Get-ChildItem" and own is None and not _is_file(shell, text)
@@ -106,7 +106,7 @@ def _not_found(path: str) -> str:
 
 
 def change(shell: Shell, stage: Stage, path: Any) -> None:
-    """A cmdlet that changes an item or a property. Raises Trouble where a key of the machine was probably meant."""
+    """Run a cmdlet that changes an item or property. Raises ScriptError if an HKLM key was probably intended."""
     text, given = _whole(shell, path), stage.given
     on_file = not OTHER_PROVIDER.match(text) and not is_other_root(text)
     of_key = on_file and stage.does.endswith("-ItemProperty") and text_of(given.get("Name")).lower() not in _OF_FILES

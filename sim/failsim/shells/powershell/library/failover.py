@@ -1,8 +1,8 @@
-"""The cmdlets of FailoverClusters: what they ask of the cluster, and the objects that they hand on.
+"""The FailoverClusters cmdlets: their requests to the cluster and their output objects.
 
-Sources:  fact 123 (the cmdlets), 124 (`-Wait` waits to the end by default); the pages of each.
-Assumed:  an object says what was so when it was handed on; a text of it is its name, so that `$group.OwnerNode -eq
-          'NODE1'` means what it says.
+Sources:  fact 123 (the cmdlets), 124 (`-Wait` waits until completion by default); the cmdlets' documentation.
+Assumed:  an object is a snapshot from when it was output. Its string form is its name, so `$group.OwnerNode -eq
+          'NODE1'` works as expected.
 """
 
 from __future__ import annotations
@@ -91,30 +91,30 @@ _PIPED = {
     ("ClusterNode", "ClusterNode"): "Name",
     ("Add-ClusterResource", "ClusterGroup"): "Group",
 }
-"""The parameter that a piped object stands for, by cmdlet or noun, and by type (INPUTS of each page)."""
+"""The parameter that a piped object binds to, by cmdlet or noun and by type (INPUTS in the documentation)."""
 
 _FILTERS = {
     ("Get-ClusterResource", "ClusterGroup"): "OwnerGroup",
     ("Get-ClusterResource", "ClusterNode"): "OwnerNode",
     ("Get-ClusterGroup", "ClusterNode"): "OwnerNode",
 }
-"""A piped owner selects the objects that have it in this property."""
+"""The property by which a piped owner filters the results."""
 
 _TAKE_A_CLUSTER = (
     *("Get-ClusterResource", "Get-ClusterGroup", "Get-ClusterNode", "Add-ClusterGroup", "Suspend-ClusterNode"),
     *("Get-ClusterCheckpoint", "Add-ClusterCheckpoint", "Remove-ClusterCheckpoint", "Get-ClusterQuorum"),
     *("Set-ClusterQuorum", "Stop-Cluster", "Add-ClusterGenericServiceRole"),
 )
-"""A piped cluster only says where these run."""
+"""Cmdlets for which a piped cluster only selects where they run."""
 
 _MAY_BE_NULL = ("Value", "Owners", "Dependency", "WhatIf", "Confirm")
 
 Filter = tuple[str, str] | None
-"""A property, and the name that it must have."""
+"""A property and the name that it must have."""
 
 
 def _property(kind: str, name: str, value: Any) -> Any:
-    """A property of an object. A state is a name and a number; what no scenario says serves as a name."""
+    """Convert a property. A state becomes an enum member; a name or id that the scenario lacks becomes Assumed."""
     if name == "State":
         return enumerations.member(f"{SPACE}.{kind}State", value) or value
     if (kind, name) == ("ClusterResource", "Id") or (kind, name, value) == ("Cluster", "Name", PLACEHOLDER):
@@ -123,7 +123,7 @@ def _property(kind: str, name: str, value: Any) -> Any:
 
 
 def handed(value: Any) -> Any:
-    """What the world hands on, as PowerShell has it."""
+    """Convert a value from the simulator to a PowerShell value."""
     if isinstance(value, protocol.Thing):
         text = value.properties.get("Name")
         properties = ((name, _property(value.kind, name, inner)) for name, inner in value.properties.items())
@@ -134,7 +134,7 @@ def handed(value: Any) -> Any:
 
 
 def _kind(value: Any) -> str:
-    """The type of a cluster object without its namespace; empty for any other value."""
+    """Return the type of a cluster object without its namespace, or "" for any other value."""
     return value.kind.rpartition(".")[2] if isinstance(value, Thing) and value.kind.startswith(SPACE) else ""
 
 
@@ -143,7 +143,7 @@ def _unclear(what: str) -> Unclear:
 
 
 def take(shell: Shell, stage: Stage, item: Any) -> None:
-    """Run the cmdlet for a piped object, for each `-InputObject`, or by itself. Raises Trouble and Unclear."""
+    """Run the cmdlet for a piped object, each `-InputObject`, or no input. Raises ScriptError and UnknownValueError."""
     for name, value in stage.given.items():
         if name not in _MAY_BE_NULL and value in (None, "", []):
             raise _unclear(f"an empty -{name} argument to {stage.does}")
@@ -161,7 +161,7 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _with_input(name: str, given: dict[str, Any], item: Any) -> tuple[dict[str, Any], Filter]:
-    """The arguments with what a piped object means to the cmdlet. Raises Unclear if that is not documented."""
+    """Bind a piped object to the arguments. Raises UnknownValueError if the binding is not documented."""
     kind, noun = _kind(item), name.partition("-")[2]
     if kind == "Cluster" and name in _TAKE_A_CLUSTER:
         return given, None
@@ -183,11 +183,11 @@ def _failure(name: str, text: str) -> Trouble:
     return Trouble(name, text, f"{SPACE}.ClusterCmdletException")
 
 
-# --- looking ------------------------------------------------------------------------------------------------
+# --- queries ---
 
 
 def _look(shell: Shell, stage: Stage, given: dict[str, Any], only: Filter) -> None:
-    """Ask for all objects of a kind; names and patterns select among them afterwards. Raises Trouble and Unclear."""
+    """Query all objects of a kind, to be filtered by name afterwards. Raises ScriptError and UnknownValueError."""
     wanted = given.get("Name")
     match stage.does.partition("-")[2]:
         case "ClusterResource":
@@ -215,7 +215,7 @@ def _look(shell: Shell, stage: Stage, given: dict[str, Any], only: Filter) -> No
 
 
 def _expanded(patterns: Any, known: tuple[str, ...]) -> list[str]:
-    """The names, with each pattern replaced by the known names that it matches."""
+    """Replace each pattern with the known names that it matches."""
     found: list[str] = []
     for pattern in map(text_of, each(patterns)):
         found += filter(operators.wildcard(pattern).fullmatch, known) if has_wildcards(pattern) else [pattern]
@@ -223,7 +223,7 @@ def _expanded(patterns: Any, known: tuple[str, ...]) -> list[str]:
 
 
 def _query(shell: Shell, stage: Stage, given: dict[str, Any]) -> Request:
-    """The request of a cmdlet that only reads. Raises Trouble and Unclear."""
+    """Return the request for a read-only cmdlet. Raises ScriptError and UnknownValueError."""
     try:
         return _request(stage.does, given, shell.surroundings.names)
     except CommandError as error:
@@ -274,11 +274,11 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: F
 _LIST_PARAMETER = "query the parameter by name, and add it to the resource's 'parameters' in the cluster file"
 
 
-# --- changing -----------------------------------------------------------------------------------------------
+# --- changes ---
 
 
 def _request(name: str, given: dict[str, Any], names: Names) -> Request:
-    """What a cmdlet with these arguments asks for. A switch that is off is left out. Raises CommandError."""
+    """Return the request for a cmdlet, omitting switches that are off. Raises CommandError."""
     entry = FOLLOWED[name]
     words = {
         parameter: Word(_written(value), 0, bare=not isinstance(value, str))
@@ -293,7 +293,7 @@ def _written(value: Any) -> str:
 
 
 def _change_each(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
-    """One change for each name of a list, or for each entry of `Set-ClusterParameter -Multiple`."""
+    """Make one change per name in a list, or per entry of `Set-ClusterParameter -Multiple`."""
     table = given.get("Multiple", given.get("Name"))
     if stage.does == "Set-ClusterParameter" and isinstance(table, Table):
         others = {name: value for name, value in given.items() if name != "Multiple"}
@@ -305,7 +305,7 @@ def _change_each(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
 
 
 def _remove_checkpoint(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
-    """`Remove-ClusterCheckpoint`. Without -ResourceName, the checkpoint is found by its name. Raises Unclear."""
+    """Run `Remove-ClusterCheckpoint`; without -ResourceName, search by name. Raises UnknownValueError."""
     key = text_of(given.get("CheckpointName"))
     if "*" in key or "?" in key:
         raise _unclear("a wildcard in -CheckpointName")
@@ -327,7 +327,7 @@ def _remove_checkpoint_then(shell: Shell, stage: Stage, given: dict[str, Any]) -
 
 
 def change(shell: Shell, stage: Stage, given: dict[str, Any], *, writes: bool = True) -> None:
-    """Enter the change that a cmdlet asks for with these arguments. `writes`: it outputs the changed object."""
+    """Send the change that a cmdlet requests with these arguments. `writes`: output the changed object."""
     if given.get("WhatIf"):
         return
     hidden = ("ErrorAction", "WarningAction", "Confirm", "WhatIf")
@@ -344,7 +344,7 @@ def change(shell: Shell, stage: Stage, given: dict[str, Any], *, writes: bool = 
 
 
 def enter(shell: Shell, stage: Stage, command: Command, *, writes: bool = True) -> None:
-    """Enter a command. `writes`: output the changed object afterwards."""
+    """Send a command. `writes`: output the changed object afterwards."""
     node, line = shell.node, stage.call.line
     label = f"line {line}" + (f" on {node}" if node else "")
     shell.frames.append(
@@ -353,7 +353,7 @@ def enter(shell: Shell, stage: Stage, command: Command, *, writes: bool = True) 
 
 
 def _changed_then(shell: Shell, stage: Stage, command: Command, writes: bool) -> None:
-    """The command has returned: it hands on the object that it was about, as it is now."""
+    """Output the current state of the object that the command changed."""
     answer = shell.answer
     assert answer is not None
     if answer.error and answer.error != "ERROR_IO_PENDING":
@@ -361,7 +361,7 @@ def _changed_then(shell: Shell, stage: Stage, command: Command, writes: bool) ->
         return
     names = shell.surroundings.names
     again: Request | None = None
-    match command.request:  # what a script makes, it may name
+    match command.request:  # later commands may refer to objects that the script creates
         case Reconfigure(change=CreateGroup(group=str(name))):
             names = replace(names, groups=(*names.groups, name))
         case Reconfigure(change=CreateResource(resource=str(name))):
@@ -386,14 +386,14 @@ def _changed_then(shell: Shell, stage: Stage, command: Command, writes: bool) ->
 
 
 def _cluster(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
-    """`Stop-Cluster`, `Start-Cluster`: the cluster service of every node."""
+    """Stop or start the cluster service on every node."""
     verb = NodeVerb.STOP if stage.does == "Stop-Cluster" else NodeVerb.START
     for node in reversed(shell.surroundings.names.nodes):
         enter(shell, stage, _command(f"{stage.does} ({node})", OnNode(verb, node, FOREVER), given))
 
 
 def _role(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
-    """`Add-ClusterGenericServiceRole`: a group with the service as its resource, which comes online."""
+    """Run `Add-ClusterGenericServiceRole`: create a group with the service as its resource, and bring it online."""
     if "ServiceName" not in given:
         raise Trouble("MissingMandatoryParameter", f"{stage.does} requires -ServiceName.", BINDING)
     service = text_of(given["ServiceName"])
@@ -421,11 +421,11 @@ _CHANGES = {
 }
 
 
-# --- properties that are asked for ------------------------------------------------------------------------------
+# --- properties fetched on demand ---
 
 
 def ask_for(shell: Shell, frame: Run, of: Any, name: str) -> bool:
-    """Ask the cluster for a property that an object has and was not handed on with it; False: nobody is asked."""
+    """Query the cluster for a property that the object's snapshot lacks. Return False if no query is sent."""
     if not isinstance(of, Thing) or not of.kind.startswith(SPACE) or of.has(name):
         return False
     kind, names = of.kind.rpartition(".")[2], shell.surroundings.names
@@ -445,7 +445,6 @@ def ask_for(shell: Shell, frame: Run, of: Any, name: str) -> bool:
 
 
 def _property_then(shell: Shell, frame: Run, name: str) -> None:
-    """The cluster has said how the object stands."""
     answer = shell.answer
     assert answer is not None
     if not answer.things:
@@ -459,7 +458,7 @@ def _property_then(shell: Shell, frame: Run, name: str) -> None:
 
 
 def sets(of: Any, name: str) -> bool:
-    """Whether `$of.name = value` is meant to change the cluster, and not a property that the script has added."""
+    """Return whether `$of.name = value` changes the cluster, rather than a property that the script added."""
     return bool(_kind(of)) and (not of.has(name) or name.lower() in _HANDED_ON)
 
 

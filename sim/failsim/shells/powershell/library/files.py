@@ -1,6 +1,6 @@
-r"""The files that a script writes and reads: `... | Out-File x.reg`, `Set-Content`, `> x.reg`, `Export-Clixml`.
+"""File I/O in scripts: `Out-File`, `Set-Content`, `> x.reg`, `Export-Clixml` and `[IO.File]`.
 
-Sources:  the pages of the cmdlets; about_Redirection.
+Sources:  the cmdlets' documentation; about_Redirection.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ CMDLETS = (
 
 
 def text(shell: Shell, name: str) -> Any:
-    """The text of a file as it is on this node; Unknown: nobody knows it here; None: there is no such file."""
+    """Return a file's text on the current node, Unknown if it is not known, or None if there is no such file."""
     held = shell.surroundings.held(name, shell.disks, shell.here)
     found = filesystem.text_of(held)
     if found is None:
@@ -61,7 +61,7 @@ def text(shell: Shell, name: str) -> Any:
 
 
 def read(shell: Shell, stage: Stage, name: str) -> Any:
-    """The text of a file that a cmdlet reads; Unknown: nobody knows it here; None: it complains, as it is not there."""
+    """Return a file's text for a cmdlet, or Unknown. If the file is known to be gone, report it and return None."""
     found = text(shell, name)
     if found is None and not shell.disks.is_gone(name, shell.here):
         return Unknown(not_supplied(name))
@@ -74,12 +74,12 @@ def read(shell: Shell, stage: Stage, name: str) -> Any:
 
 
 def readers(shell: Shell) -> Files:
-    """How commands read files where the script is now."""
+    """Return the file readers for the current node."""
     return shell.surroundings.readers(shell.disks, shell.here)
 
 
 def keep(shell: Shell, name: Any, there: bool = True) -> None:
-    """The script has made a file or a folder of which nobody knows what it holds, or removed it."""
+    """Record that the script created a file or folder with unknown contents, or removed it (`there=False`)."""
     content = (
         filesystem.Written(
             "", f"depends on the contents of {text_of(name)}, which the script creates but failsim does not simulate"
@@ -91,7 +91,7 @@ def keep(shell: Shell, name: Any, there: bool = True) -> None:
 
 
 def exists(shell: Shell, name: Any) -> Any:
-    """Whether there is such a file or folder on this node; Unknown: nobody knows here."""
+    """Return whether a file or folder exists on the current node, or Unknown."""
     path = text_of(name)
     found = shell.surroundings.has(path, shell.disks, shell.here)
     why = may_not_exist(path)
@@ -99,7 +99,7 @@ def exists(shell: Shell, name: Any) -> Any:
 
 
 def take(shell: Shell, stage: Stage, item: Any) -> None:
-    """What comes to a file; alone, a cmdlet has it in its arguments. An unmodelled parameter makes the file unknown."""
+    """Buffer content from the pipeline or the arguments. An unmodelled parameter makes the file unknown."""
     given = stage.given.get("Value", stage.given.get("InputObject")) if item is NOTHING else item
     items = each(given) if given is not None else []
     stage.kept += [*items, stage.given.pop("*")] if "*" in stage.given else items
@@ -111,7 +111,7 @@ _OTHER_DRIVE = re.compile(r"(?:env|variable|function|alias|hklm|hkcu):|(?:[\w.]+
 
 
 def _paths(stage: Stage) -> list[str]:
-    """The files that a cmdlet writes, as far as they are known. Raises Trouble for a path that is no file."""
+    """Return the known paths that a cmdlet writes. Raises ScriptError for a path that is not a file."""
     given = stage.given
     paths = each(given.get("FilePath", given.get("Path", given.get("LiteralPath"))))
     if any(_OTHER_DRIVE.match(path.begins if type(path) is Unknown else text_of(path)) for path in paths):
@@ -120,7 +120,7 @@ def _paths(stage: Stage) -> list[str]:
 
 
 def finish(shell: Shell, stage: Stage) -> None:
-    """Everything has come: the file is written."""
+    """Write the buffered content to the file."""
     given = stage.given
     unknown = next((one for one in stage.kept if type(one) is Unknown), None)
     objects = [one for one in stage.kept if isinstance(one, Thing | Table)]
@@ -137,7 +137,7 @@ def finish(shell: Shell, stage: Stage) -> None:
 
 
 def static(shell: Shell, name: str, given: list[Any]) -> Any:
-    """`[IO.File]::WriteAllText(PATH, TEXT)` and its like. Raises Trouble."""
+    """Call a static method such as `[IO.File]::WriteAllText(PATH, TEXT)`. Raises ScriptError."""
     path, value = (text_of(given[0]) if given else ""), (given[1] if len(given) > 1 else None)
     if name == "exists":
         return exists(shell, path)
@@ -172,7 +172,7 @@ def static(shell: Shell, name: str, given: list[Any]) -> Any:
 
 
 def carry(shell: Shell, stage: Stage, path: str) -> None:
-    """`Copy-Item`, `Move-Item`, `Rename-Item`, `Remove-Item` on files, with `-ToSession` and `-FromSession`."""
+    """Copy, move, rename or remove files. Supports `-ToSession` and `-FromSession`."""
     given, here = stage.given, shell.here
     goal = given.get("Destination", "." if stage.does == "Copy-Item" else None)
     if given.get("NewName") is not None:
@@ -191,7 +191,7 @@ def carry(shell: Shell, stage: Stage, path: str) -> None:
 
 
 def _node_of(shell: Shell, session: Any) -> str:
-    """The node to which a session leads; without one, where the script is now."""
+    """Return the node of a session, or the current node if there is no session."""
     name = text_of(session.get("ComputerName")) if isinstance(session, Thing) else "."
     return shell.disks.machine(name, shell.here) or name
 
@@ -200,7 +200,7 @@ def _node_of(shell: Shell, session: Any) -> str:
 
 
 def _export(shell: Shell, stage: Stage) -> None:
-    """`Export-Clixml` and `Export-Csv`: the objects as they are now."""
+    """Write a snapshot of the objects for `Export-Clixml` or `Export-Csv`."""
     given, written = stage.given, filesystem.Written("")
     try:
         if stage.does == "Export-Clixml":
@@ -214,7 +214,7 @@ def _export(shell: Shell, stage: Stage) -> None:
 
 
 def _table(items: list[Any], delimiter: str) -> str:
-    """The objects as CSV, with the properties of the first. Raises Unclear."""
+    """Format objects as CSV, using the first object's properties as columns. Raises UnknownValueError."""
     things = [item for item in items if isinstance(item, Thing)]
     if len(things) < len(items):
         raise Unclear(
@@ -229,7 +229,7 @@ def _table(items: list[Any], delimiter: str) -> str:
 
 
 def _frozen(value: Any) -> Any:
-    """An object as data that nobody changes. Raises Unclear for what is none."""
+    """Serialize a value as immutable data. Raises UnknownValueError for an unknown or unsupported value."""
     if type(value) in _PLAIN:
         return value
     match value:
@@ -269,7 +269,7 @@ def _thawed(data: Any) -> Any:
 
 
 def _import(shell: Shell, stage: Stage, item: Any) -> None:
-    """`Import-Clixml`: what was exported on this node."""
+    """Run `Import-Clixml` on a file that was exported on this node."""
     for path in each(stage.given.get("Path", stage.given.get("LiteralPath", None if item is NOTHING else item))):
         held = shell.surroundings.held(text_of(path), shell.disks, shell.here)
         if isinstance(held, filesystem.Written) and held.objects:

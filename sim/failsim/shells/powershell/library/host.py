@@ -1,6 +1,6 @@
-"""The cmdlets that say something, ask for something, wait or tell the time.
+"""Host cmdlets: output, prompts, sleep, and date and time.
 
-Sources:  the page of each (Microsoft.PowerShell.Utility).
+Sources:  the cmdlets' documentation (Microsoft.PowerShell.Utility).
 """
 
 from __future__ import annotations
@@ -36,8 +36,6 @@ from failsim.shells.powershell.runtime.values import (
 from failsim.shells.protocol import Clock, Note, Pause
 from failsim.shells.reasons import needs_edit
 
-# --- saying, looking, waiting -------------------------------------------------------------------------------
-
 
 def _write_output(shell: Shell, stage: Stage, item: Any) -> None:
     if item is not NOTHING:
@@ -48,7 +46,7 @@ def _write_output(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _begin_output(shell: Shell, stage: Stage) -> None:
-    """Every word behind `Write-Output` and `Write-Host` counts."""
+    """Collect the arguments of `Write-Output`. Unrecognized parameters are output too."""
     given = list(arguments(shell, stage.call))
     loose: list[Any] = []
     whole = False
@@ -73,7 +71,7 @@ def _begin_host(shell: Shell, stage: Stage) -> None:
     while rest:
         kind, name, value, _ = rest.pop(0)
         if kind == "parameter" and name.lower() not in ("nonewline", "nonew", "object", "message"):
-            del rest[:1]  # a colour, a separator
+            del rest[:1]  # skip the value of a color or separator parameter
         elif kind == "value" or (kind == "named" and name.lower() in ("object", "message")):
             words.append(value)
     stage.given = {"InputObject": words}
@@ -87,7 +85,7 @@ def _write_host(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _message(value: Any) -> str:
-    """An error is raised even if its text is not known."""
+    """Return an error's text, or a placeholder if it is unknown, so that the error is still raised."""
     try:
         return text_of(value)
     except Unclear as unclear:
@@ -106,7 +104,7 @@ _STREAMS = {"Write-Warning": 3, "Write-Verbose": 4, "Write-Debug": 5, "Write-Inf
 
 
 def _merge(shell: Shell, stage: Stage, _: Any = None) -> None:
-    """With `3>&1` and its like, a message becomes output of the innermost command that has the redirection."""
+    """Apply a redirection such as `3>&1`: the message becomes output of the innermost command that has it."""
     merges = re.compile(rf"\s[{_STREAMS[stage.does]}*]>&1[^}}]*\Z")
     stages = (one for frame in reversed(shell.frames) if type(frame) is Pipe for one in reversed(frame.stages))
     into = next((one for one in stages if one.call is not None and merges.search(one.call.text)), None)
@@ -158,7 +156,7 @@ def _in_form(date: Date, stage: Stage) -> Any:
 
 
 def _now_then(shell: Shell, which: str, of: Any = None) -> None:
-    """`[datetime]::Now`; a stopwatch that starts, and how long ago that was."""
+    """Evaluate `[datetime]::Now`, start a stopwatch, or read its elapsed time."""
     assert shell.answer is not None
     now = shell.answer.now
     found: Any = Date(now - now % 86_400_000_000 if which == "today" else now)
@@ -182,20 +180,20 @@ def _new_span(shell: Shell, stage: Stage, _: Any) -> None:
 
 
 def _span_then(shell: Shell, stage: Stage) -> None:
-    """The end that is not given is now."""
+    """Compute the time span. A missing start or end defaults to now."""
     now = Date(shell.answer.now if shell.answer is not None else 0)
     start, end = (convert("datetime", stage.given.get(name) or now) for name in ("Start", "End"))
     shell.write([operators.subtract(end, start)], stage.out)
 
 
 def _random(shell: Shell, stage: Stage, _: Any) -> None:
-    """Any of them."""
+    """Output an Unknown that may be any of the input objects."""
     items = each(stage.given["InputObject"]) if stage.given.get("InputObject") is not None else []
     shell.write([Unknown("depends on the result of Get-Random", among=tuple(items))], stage.out)
 
 
 def _read_host(shell: Shell, stage: Stage, _: Any) -> None:
-    """Whoever is asked agrees; what else they would type is not known."""
+    """Assume that the user answers yes to a confirmation. Any other answer is unknown."""
     prompt = text_of(stage.given.get("Prompt"))
     if stage.given.get("AsSecureString"):
         shell.write([opaque_types.made("SecureString", [])], stage.out)

@@ -1,9 +1,9 @@
-"""What runs beside a script: `Start-Job`, `Invoke-Command -AsJob`, `Start-Process` without `-Wait`.
+"""Background jobs: `Start-Job`, `Invoke-Command -AsJob`, and `Start-Process` without `-Wait`.
 
-Here a job runs to its end before the script goes on. Its commands carry its number, and `shells.script_checks` says where
-that order is one of several.
+A job runs to completion before the script continues. Its commands are tagged with the job number, so that
+`shells.script_checks` can report where other orders are possible.
 
-Sources:  about_Jobs, the pages of the cmdlets.
+Sources:  about_Jobs, the cmdlets' documentation.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ JOB = "System.Management.Automation.PSRemotingJob"
 
 
 def begin(shell: Shell, stage: Stage, *, listed: bool = True) -> Array:
-    """What is put on the frames next is a job; answers where it writes. `listed`: the script gets an object for it."""
+    """Run the frames pushed next as a job, and return its output buffer. `listed`: the script gets a job object."""
     number, output = len(shell.jobs) + 1, Array()
     name = text_of(stage.given.get("Name") or stage.given.get("JobName") or f"Job{number}")
     job = Thing(JOB, (("Name", name), ("Id", number), ("State", "Completed"), ("*output", output)), name)
@@ -35,21 +35,21 @@ def begin(shell: Shell, stage: Stage, *, listed: bool = True) -> Array:
 
 
 def marked(shell: Shell, asked: Enter) -> Enter:
-    """A command with the job that types it, and those that were waited for."""
+    """Tag a command with the job that runs it and the jobs that have been awaited."""
     number = next((frame.given[0] for frame in shell.frames if type(frame) is Then and frame.name == "job"), 0)
     awaited = tuple(job.get("Id") for job in shell.jobs if job.get("*awaited"))
     return replace(asked, job=number or asked.job, awaited=awaited)
 
 
 def _meant(shell: Shell, stage: Stage, item: Any) -> list[Thing]:
-    """The jobs that are given, or named."""
+    """Return the jobs that the arguments or the pipeline input select."""
     given = next((stage.given[name] for name in ("Job", "Id", "Name") if name in stage.given), "*")
     named = {text_of(one).lower() for one in each(given if item is NOTHING else item)}
     return [job for job in shell.jobs if job.get("*listed") and named & {"*", text_of(job).lower(), str(job.get("Id"))}]
 
 
 def _of_job(shell: Shell, stage: Stage, item: Any) -> None:
-    """`Receive-Job` hands on what a job has written, the others the job."""
+    """Output the job's results for `Receive-Job`, or the job itself for the other cmdlets."""
     found: list[Any] = []
     waits = (stage.does == "Wait-Job" or stage.given.get("Wait")) and not {"Any", "Timeout"} & stage.given.keys()
     meant = _meant(shell, stage, item)

@@ -1,4 +1,4 @@
-"""Methods that do more than compute: they run a block, or change a registry.
+"""Method calls with side effects, such as running a script block or changing the registry.
 
 Sources:  about_Methods, about_Script_Blocks, about_Arrays (`Where`, `ForEach`).
 """
@@ -34,11 +34,9 @@ from failsim.shells.powershell.runtime.values import (
 )
 from failsim.shells.protocol import Clock, Pause
 
-# --- methods ------------------------------------------------------------------------------------------------
-
 
 def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], static: bool, text: str) -> None:
-    """Call a method; its value comes onto the frame's stack. Raises Trouble."""
+    """Call a method and push its result onto the frame's stack. Raises ScriptError."""
     from failsim.shells.powershell.library import scripts, skipped  # noqa: PLC0415 - they need all cmdlets
 
     low = name.lower()
@@ -106,7 +104,7 @@ def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], stati
 
 
 def _of_function(shell: Shell, name: str) -> Any:
-    """`$PSCmdlet.ShouldProcess(...)`: yes, unless -WhatIf was given; whoever is asked says yes. Raises Trouble."""
+    """Call a `$PSCmdlet` method. `ShouldProcess` is true unless -WhatIf is set. Raises ScriptError."""
     if name in ("shouldprocess", "shouldcontinue"):
         return not truth(shell.variable("whatifpreference"))
     if name in ("writeverbose", "writedebug", "writewarning", "writeprogress", "writeinformation"):
@@ -117,7 +115,7 @@ def _of_function(shell: Shell, name: str) -> Any:
 
 
 def _of_thing(shell: Shell, of: Thing, name: str, given: list[Any], text: str) -> Any:
-    """A method of an object that is not modelled: what it does is passed over."""
+    """Call a method of an object that is not modelled. Unsupported methods are reported as skipped."""
     if name.lower() in ("tostring", "gettype", "equals", "compareto", "gethashcode", "isinrole") or of.kind == CUSTOM:
         return builtin_methods.call(of, name, given)
     if name.lower() in ("close", "dispose"):

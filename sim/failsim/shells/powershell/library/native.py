@@ -1,8 +1,8 @@
-"""What is no cmdlet: the programs that PowerShell starts, and commands that are not modelled.
+"""Native programs, and commands that are not modelled.
 
-A program gets one line of text, in which what has blanks stands in quotes; what it prints comes back line by line.
+A program receives one command line, in which arguments with spaces are quoted. Its output returns line by line.
 
-Sources:  about_Parsing, about_Redirection, about_Automatic_Variables ($LASTEXITCODE); recorded answers of the shell.
+Sources:  about_Parsing, about_Redirection, about_Automatic_Variables ($LASTEXITCODE); recorded PowerShell output.
 """
 
 from __future__ import annotations
@@ -36,14 +36,14 @@ from failsim.shells.protocol import Enter, PassOver
 from failsim.shells.reasons import Reason, needs_edit, prefixed, rejected
 
 _CMDLET = re.compile(r"(?:\w+\\)?[A-Za-z]+-\w+")
-"""How a cmdlet or a function is called, and hardly a program."""
+r"""Matches a Verb-Noun name such as `Get-Acl` or `Module\Get-Acl`, which is unlikely to be a program."""
 
 _FOUND = (Nothing, QueryKey, CompareKeys, OnCluster)
-"""What depends on more than a scenario lists: cmd.exe's machine knows how."""
+"""Requests whose results depend on more than a scenario lists. The cmd.exe interpreter handles them."""
 
 
 def begin(shell: Shell, stage: Stage, name: str, piped: bool) -> None:
-    """Put the line together that the program gets. Raises Trouble for what is no program."""
+    """Build the program's command line. Raises ScriptError if the name is not a program."""
     words = [name]
     unknown: Unknown | None = None
     doubtful: dict[int, Unknown] = {}
@@ -65,7 +65,7 @@ def begin(shell: Shell, stage: Stage, name: str, piped: bool) -> None:
 
 
 def take(shell: Shell, stage: Stage, item: Any) -> None:
-    """A program runs once: by itself, or when all that it reads has come."""
+    """Buffer piped input, or run the program if it has none."""
     if item is NOTHING:
         _begin(shell, stage)
     else:
@@ -73,7 +73,7 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def finish(shell: Shell, stage: Stage) -> None:
-    """Nothing more comes through the pipe."""
+    """Run the program once all piped input has arrived."""
     _begin(shell, stage)
 
 
@@ -88,7 +88,6 @@ def _begin(shell: Shell, stage: Stage) -> None:
 
 
 def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
-    """Start a program with these words."""
     words = [Word(word, 0, bare=" " not in word) for word in given]
     line = " ".join(_quoted(word) for word in given)
     tool = tool_of(words[0])
@@ -119,19 +118,19 @@ def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
 
 
 def answers(shell: Shell, stage: Stage) -> bool:
-    """Whether somebody says yes to what a program asks: who runs the script, but nobody on another machine."""
+    """Return whether a confirmation prompt gets a yes: from piped input, or else from the user (only locally)."""
     if not stage.kept:
         return shell.node is None
     return type(stage.kept[0]) is not Unknown and text_of(stage.kept[0]).lower().startswith("y")
 
 
 def found_by(name: str) -> Unknown:
-    """What a command finds or says that is not simulated."""
+    """Return an Unknown for the output of a command that is not simulated."""
     return Unknown(f"depends on the result of {name}, which is unknown")
 
 
 def alters(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool:
-    """Whether a program may change a registry, a service or the cluster; of a word that is Unknown, any may stand."""
+    """Return whether a program may change a registry, service or cluster. An Unknown word may be anything."""
     texts = [word.begins if type(word) is Unknown else text_of(word) for word in words]
     tool = tool_of(Word(texts[0], 0))
     if tool not in PROGRAMS:
@@ -146,7 +145,7 @@ def alters(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool:
 
 
 def _start(shell: Shell, stage: Stage, _: Any) -> None:
-    """`Start-Process FILE ARGUMENTS`: what it says goes nowhere; `-PassThru` hands on how it has ended."""
+    """Run `Start-Process FILE ARGUMENTS`. Output is discarded; `-PassThru` provides the exit code."""
     given = stage.given
     if text_of(given.get("Verb", "open")).lower() not in ("open", "runas", "runasuser"):
         raise Unclear(Unknown("depends on the -Verb value passed to Start-Process, which is not supported"))
@@ -168,7 +167,7 @@ def _started_then(shell: Shell, stage: Stage) -> None:
 
 
 def _configure(shell: Shell, stage: Stage, _: Any) -> None:
-    """`Start-DscConfiguration`: each node sets what a configuration says, now and perhaps again later."""
+    """Skip `Start-DscConfiguration`, which applies settings on each node now and possibly again later."""
     fix = "make the change with 'Invoke-Command NODE { Set-ItemProperty ... }' instead"
     pass_over(shell, stage.call.text, needs_edit("DSC configurations are not analyzed", fix), stage.call.line)
 
@@ -209,7 +208,6 @@ def _enter(shell: Shell, stage: Stage, command: Command) -> None:
 
 
 def _returned_then(shell: Shell, stage: Stage) -> None:
-    """A program has returned."""
     answer = shell.answer
     assert answer is not None
     shell.status = answer.status
@@ -225,7 +223,7 @@ _REDIRECTS_ERRORS = re.compile(r"\b(?:reg|net)(?:\.exe)?\s.*\s[2*]>", re.IGNOREC
 
 
 def failed(shell: Shell, stage: Stage) -> None:
-    """A program has failed: before 7.2 its redirected errors are PowerShell's own (about_Preference_Variables)."""
+    """Handle a failed program: before 7.2, redirected stderr is a PowerShell error (about_Preference_Variables)."""
     if _REDIRECTS_ERRORS.search(stage.call.text) and shell.preference() == "stop":
         why = needs_edit(
             "in Windows PowerShell, redirected error output stops the script when $ErrorActionPreference is 'Stop'",
@@ -235,7 +233,7 @@ def failed(shell: Shell, stage: Stage) -> None:
 
 
 def pass_over(shell: Shell, text: str, why: str, line: int | None = None) -> None:
-    """Say that something is not followed which could change a registry, a service or the cluster."""
+    """Report a skipped command that could change a registry, a service or the cluster."""
     shell.frames.append(Then("nothing", [], PassOver(shell.line() if line is None else line, text, why)))
 
 
@@ -243,7 +241,7 @@ _GET_CONTENT = cmdlet("Get-Content", "Path LiteralPath Encoding TotalCount|First
 
 
 def content(shell: Shell, stage: Stage, item: Any) -> None:
-    """`Get-Content servers.txt`, of a file beside the script."""
+    """Run `Get-Content`, for example on a file in the script's folder."""
     given = bind(shell, stage.call, _GET_CONTENT)
     if "*" in given:
         raise Unclear(given["*"])

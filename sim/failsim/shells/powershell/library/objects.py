@@ -1,6 +1,6 @@
-"""The cmdlets that handle objects, one by one or all together.
+"""`ForEach-Object`, `Where-Object`, `Select-Object` and `Measure-Object`.
 
-Sources:  the page of each (Microsoft.PowerShell.Core and Utility).
+Sources:  the cmdlets' documentation (Microsoft.PowerShell.Core and Utility).
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ def _is_method(name: str) -> bool:
 
 
 def _member_of(shell: Shell, stage: Stage, item: Any, name: str) -> None:
-    """`ForEach-Object NAME`: the value of a property, or the result of calling a method."""
+    """Run `ForEach-Object NAME`, which reads a property or calls a method."""
     given = stage.given.get("ArgumentList")
     value = members.get(item, name)
     if any(mark in name for mark in "*?["):
@@ -113,7 +113,7 @@ _TESTS = frozenset(
 
 
 def _begin_where(shell: Shell, stage: Stage) -> None:
-    """`{ $_.State -eq 'Online' }`, or `State -eq Online`."""
+    """Bind either form of `Where-Object`: `{ $_.State -eq 'Online' }` or `State -eq Online`."""
     loose: list[Any] = []
     named: dict[str, Any] = {}
     test, rest = "", list(arguments(shell, stage.call))
@@ -163,7 +163,7 @@ def _where_then(shell: Shell, stage: Stage, item: Any, found: list[Any]) -> None
 
 
 def _keep(_: Shell, stage: Stage, item: Any) -> None:
-    """Remember it until no more come."""
+    """Buffer an object until the input ends."""
     if item is not NOTHING and item is not None:
         stage.kept.append(item)
         if len(stage.kept) > operators.LONGEST:
@@ -191,7 +191,7 @@ def _select(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _stop_upstream_then(shell: Shell, stage: Stage) -> None:
-    """`Select-Object -First` has enough: the commands before it end at once, without their `end` blocks."""
+    """Stop the commands before a satisfied `Select-Object -First`, without running their `end` blocks."""
     at = next((at for at, frame in enumerate(shell.frames) if type(frame) is Pipe and stage in frame.stages), None)
     if at is None:
         return
@@ -232,7 +232,7 @@ def _end_select(shell: Shell, stage: Stage) -> None:
 
 
 def _unique_then(shell: Shell, stage: Stage, chosen: list[Any], out: Any) -> None:
-    """`-Unique` compares what was selected."""
+    """Apply `-Unique`, which compares the selected properties rather than the input."""
     stage.out = out
     shell.write(
         [
@@ -251,7 +251,7 @@ def _same(one: Any, other: Any, *, whole: bool) -> bool:
 
 
 def _selected(shell: Shell, stage: Stage, items: list[Any]) -> None:
-    """Whole objects, some of their properties, or what one property holds."""
+    """Output whole objects, some of their properties, or the value of `-ExpandProperty`."""
     given = stage.given
     if "ExpandProperty" in given:
         name = text_of(given["ExpandProperty"])
@@ -272,7 +272,7 @@ def _selected(shell: Shell, stage: Stage, items: list[Any]) -> None:
         shell.write(items, stage.out)
         return
     made: list[Any] = []
-    shell.frames.append(Then("write", [made, stage.out]))  # when the blocks above have said what is computed
+    shell.frames.append(Then("write", [made, stage.out]))  # runs after the calculated properties are filled in
     made += [_with_properties(shell, item, wanted) for item in items]
 
 
@@ -300,7 +300,7 @@ def _with_properties(shell: Shell, item: Any, wanted: list[Any]) -> Thing:
 
 
 def _calculated(wanted: Table | Block) -> tuple[str, Any]:
-    """The name and the expression of a calculated property. Its keys may be abbreviated."""
+    """Return the name and expression of a calculated property. Its keys may be abbreviated."""
     pairs = wanted.pairs() if isinstance(wanted, Table) else [("e", wanted)]
     parts = {text_of(key).lower()[:1]: value for key, value in pairs}
     return text_of(parts.get("n", parts.get("l", parts.get("e")))), parts.get("e")
@@ -320,7 +320,7 @@ def _end_measure(shell: Shell, stage: Stage) -> None:
 
 
 def _measured(items: list[Any], given: dict[str, Any]) -> list[tuple[str, Any]]:
-    """Raises Trouble and Unclear."""
+    """Raises ScriptError and UnknownValueError."""
     name = given.get("Property")
     if isinstance(name, list | Block) or "*" in text_of(name):
         raise Unclear(

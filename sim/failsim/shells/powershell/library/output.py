@@ -1,6 +1,6 @@
-"""Objects as the text that a screen would show of them: `Out-String`, `Format-Table | ...`, what a program reads.
+"""Formatting of objects as text: `Out-String`, `Format-Table | ...`, and input piped to a program.
 
-Which properties a table has, and how wide, is not modelled: a script that decides by such a text is not decided.
+Table columns and widths are not modelled, so a script that branches on such text is inconclusive.
 """
 
 from __future__ import annotations
@@ -22,14 +22,14 @@ _LAYOUT = Reason(
 
 
 def shown(item: Any) -> Any:
-    """The text of an object on the screen, or Unknown."""
+    """Return the text that the console would show for an object, or Unknown."""
     if isinstance(item, Table) or (isinstance(item, Thing) and not item.kind.endswith(("MatchInfo", "ErrorRecord"))):
         return Unknown(_LAYOUT)
     return item if type(item) is Unknown else text_of(item)
 
 
 def _given(shell: Shell, stage: Stage, name: str) -> list[Any]:
-    """The value of a parameter, in a list; empty if it is not given. An empty name means the first position."""
+    """Return a parameter's value in a list, which is empty if it is absent. An empty name means position 0."""
     given = [*arguments(shell, stage.call), ("", "", None, None)]
     for at, (kind, typed, value, _) in enumerate(given):
         if (typed and name.startswith(typed.lower())) or (not name and not at and kind == "value"):

@@ -1,4 +1,4 @@
-"""Paths: which key one names, and the cmdlets that put paths together or go to them.
+"""Path resolution for the registry provider, and the path, location and drive cmdlets.
 
 Sources:  about_Registry_Provider, about_Path_Syntax, about_Locations.
 """
@@ -36,7 +36,7 @@ _OTHERS = ("hkcu", "hkey_current_user", "hkcr", "hkey_classes_root", "hku", "hke
 
 
 def key_of(shell: Shell, path: Any) -> KeyPath | None:
-    """The key below HKEY_LOCAL_MACHINE that a path names; None: it names a file, or another root."""
+    """Return the key below HKEY_LOCAL_MACHINE that a path names, or None for a file or another root."""
     if isinstance(path, Thing):
         path = path.get("PSPath") or path.get("Name")
     text = text_of(path).replace("/", "\\").strip()
@@ -73,7 +73,7 @@ def below(text: str) -> KeyPath:
 
 
 def is_other_root(path: Any) -> bool:
-    """Whether a path names what every user, not the machine, has."""
+    """Return whether a path is under a registry root other than HKLM, such as HKCU."""
     text = text_of(path).lower().removeprefix("microsoft.powershell.core\\").removeprefix("registry::")
     return text.startswith(_OTHERS)
 
@@ -83,7 +83,7 @@ def target(key: KeyPath, node: str | None = None) -> Target:
 
 
 def absent(shell: Shell, key: KeyPath, node: str | None = None) -> Any:
-    """Whether a key is there that no registry here has: False, or Unknown where no scenario says it."""
+    """Return whether a real server has this key, which the simulated registry lacks; Unknown if we cannot tell."""
     found = shell.surroundings.has_key(key, node or shell.here)
     if found is None:
         return Unknown(hidden(shell, key, node=node).why, among=(False, True), about=str(key).lower())
@@ -91,34 +91,34 @@ def absent(shell: Shell, key: KeyPath, node: str | None = None) -> Any:
 
 
 def is_placeholder_key(shell: Shell, found: protocol.Thing, node: str | None = None) -> bool:
-    """Whether the real node may lack a key that the simulated one has."""
+    """Return whether the real node may lack a key that the simulated one has."""
     key, values = KeyPath.parse(found.properties["Path"]), found.properties["Values"].values()
     return all(value.plain() == NOT_COLLECTED for value in values) and around(shell, node).described().may_lack(key)
 
 
 def hidden(shell: Shell, key: KeyPath, name: str = "", node: str | None = None) -> Unknown:
-    """What the scenario does not describe of a key, or a value in it that the scenario does not list."""
+    """Return an Unknown for the parts of a key, or for one value, that the scenario does not describe."""
     return Unknown(around(shell, node).described().reason(physical(key), name))
 
 
 def around(shell: Shell, node: str | None = None) -> Surroundings:
-    """The surroundings on a node; by default, where commands run now."""
+    """Return the script's environment on a node (default: the node where commands currently run)."""
     return replace(shell.surroundings, node=node or shell.here)
 
 
 def not_modelled(path: str) -> Unknown:
-    """The contents of a drive such as `Cert:`."""
+    """Return an Unknown for the contents of a drive such as `Cert:`."""
     return Unknown(f"depends on {path}, which is on a PowerShell drive that is not simulated")
 
 
 def peek(shell: Shell, at: Target, then: str, given: list[Any]) -> None:
-    """Look at a key without taking simulated time, and go on with the answer."""
+    """Query a key in zero simulated time, then run the continuation `then`."""
     command = Command("", Tool.POWERSHELL, QueryKey(at, listing=Listing.VALUES))
     shell.frames.append(Then(then, given, Look(command, shell.node, instant=True)))
 
 
 def paths_of(stage: Stage, item: Any) -> list[Any]:
-    """The paths that a cmdlet is given, or that come through the pipe."""
+    """Return a cmdlet's paths, from its arguments or from the pipeline."""
     given = stage.given.get("LiteralPath", stage.given.get("Path"))
     if given is None and ("LiteralPath" in stage.given or "Path" in stage.given):
         text = "Cannot bind argument to parameter 'Path' because it is null."
@@ -130,7 +130,7 @@ def paths_of(stage: Stage, item: Any) -> list[Any]:
     return [] if item is NOTHING else [item]
 
 
-# --- places -------------------------------------------------------------------------------------------------
+# --- path and location cmdlets ---
 
 
 def _join_path(shell: Shell, stage: Stage, item: Any) -> None:
@@ -159,21 +159,21 @@ MOVES = ("Set-Location", "Push-Location", "Pop-Location")
 
 
 def in_registry(shell: Shell) -> bool:
-    """Whether the current location, or one on a stack, is a key."""
+    """Return whether the current location, or one on a location stack, is a registry key."""
     process = shell.process
     places = (*process.location, *(place for stack in process.stacks.values() for place in stack))
     return any(place.startswith("HKLM:") for place in places)
 
 
 def forget_location(shell: Shell, why: str) -> None:
-    """A change of location was not followed, so relative paths are unknown until the script names a full path."""
+    """Mark the location as unknown after a skipped change of location, until the script uses a full path."""
     process, unknown = shell.process, Assumed(FOLDER, why)
     process.location = [unknown] * len(process.location)
     process.stacks = {name: (unknown,) * len(stack) for name, stack in process.stacks.items()}
 
 
 def _move(shell: Shell, stage: Stage, item: Any) -> None:
-    """`Set-Location` and `Push-Location` look at a key before they go there. Raises Unclear."""
+    """Run `Set-Location` or `Push-Location`, checking first that a key exists. Raises UnknownValueError."""
     paths = paths_of(stage, item)
     key = key_of(shell, paths[0]) if paths else None
     if key is None:
@@ -192,7 +192,6 @@ def _move_then(shell: Shell, stage: Stage, item: Any, key: KeyPath) -> None:
 
 
 def no_path(key: KeyPath) -> Trouble:
-    """The error for a key that does not exist."""
     return Trouble("PathNotFound", f"Cannot find path 'HKLM:\\{key}' because it does not exist.", NOT_FOUND)
 
 
@@ -246,12 +245,12 @@ def _resolve_path(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def path_info(path: str) -> Thing:
-    """A path as `Resolve-Path` and `Get-Location` hand it on."""
+    """Return the object that `Resolve-Path` and `Get-Location` output."""
     return Thing("PathInfo", (("Path", path), ("ProviderPath", path)), path)
 
 
 def _drive(shell: Shell, stage: Stage, item: Any) -> None:
-    """`New-PSDrive App -PSProvider Registry -Root HKLM:\\SOFTWARE\\App`: paths may begin with `App:` from then on."""
+    r"""Add or remove a drive, as in `New-PSDrive App -PSProvider Registry -Root HKLM:\SOFTWARE\App`."""
     for name in each(stage.given.get("Name", None if item is NOTHING else item)):
         share = text_of(stage.given.get("Root"))
         bare = ":" not in share and text_of(stage.given.get("PSProvider")).lower().endswith("registry")

@@ -1,7 +1,7 @@
-"""Records the evidence for the commands of a pipeline.
+"""Coverage tracking for the commands of a pipeline.
 
-A cmdlet that can change something must prove, for each object that it takes, that it was modelled: it enters a command,
-reports that it cannot be followed, runs its script block, or finds that its target is harmless. See `Shell.prove`.
+For each input object, a cmdlet that can change something must prove that it was modelled: it sends a command, reports
+that it was skipped, runs its script block, or finds that its target is harmless. See `Shell.prove`.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ _RUNS_EACH_BLOCK = ("ForEach-Object", "Where-Object", *side_effects.RUNS_BLOCKS)
 
 
 def begin(shell: Shell, stage: Stage) -> None:
-    """A command begins. It is expected to run the script blocks that it is given; a function only its own body."""
+    """Record the script blocks that a command is expected to run. A function is expected to run only its own body."""
     stage.waiting = _blocks(shell, stage)
 
 
@@ -36,7 +36,7 @@ def _blocks(shell: Shell, stage: Stage) -> tuple[Code, ...]:
 
 
 def expect_proof(shell: Shell, stage: Stage) -> None:
-    """The command is about to act. Whatever is put on the frames next has to prove that it was modelled."""
+    """Require the frames pushed next to prove that the command was modelled."""
     stage.proved, stage.harmless, stage.failed = False, False, ""
     shell.frames.append(Then("settle", [stage]))
 
@@ -56,14 +56,14 @@ def _settle(shell: Shell, stage: Stage) -> None:
 
 
 def miss_blocks(shell: Shell, stage: Stage, codes: tuple[Code, ...], why: str) -> None:
-    """A command does not run these script blocks."""
+    """Record that a command does not run these script blocks."""
     for code in codes:
         shell.evidence_of(code.whole.source).miss(code.whole.points, why)
     stage.waiting = ()
 
 
 def finish(shell: Shell, stage: Stage) -> None:
-    """No more objects come. The command is accounted for after whatever is put on the frames next."""
+    """Account for the command at the end of its input, after the frames pushed next have run."""
     shell.frames.append(Then("finished", [stage]))
 
 

@@ -1,8 +1,8 @@
-r"""The registry provider: cmdlets on keys and values, at `HKLM:\...`.
+r"""The registry provider: cmdlets for keys and values under `HKLM:\...`.
 
 Other paths are handled by `failsim.shells.powershell.library.drives`.
 
-Sources:  about_Registry_Provider, the pages of the item cmdlets; recorded answers of the shell.
+Sources:  about_Registry_Provider, the item cmdlets' documentation; recorded PowerShell output.
 """
 
 from __future__ import annotations
@@ -71,7 +71,7 @@ CMDLETS = (
 
 
 def _at_keys(shell: Shell, stage: Stage, item: Any, then: str) -> None:
-    """Look at each key that is named, with what a wildcard stands for, and go on with `then`."""
+    """Query each named key, expanding wildcards, and run the continuation `then` for it."""
     for path in reversed(paths_of(stage, item)):
         key = _key(shell, stage, path)
         if key is None:
@@ -87,7 +87,7 @@ _NOT_ON_KEYS = ("Filter", "ToSession", "FromSession", "Container")
 
 
 def _key(shell: Shell, stage: Stage, path: Any) -> KeyPath | None:
-    """The key that a path names. Raises Unclear if the cmdlet is given something that is not modelled for keys."""
+    """Return the key that a path names. Raises UnknownValueError for arguments that are not modelled for keys."""
     key, given = key_of(shell, path), stage.given
     if key is None:
         return None
@@ -106,7 +106,7 @@ def _reads(stage: Stage) -> bool:
 
 
 def _undescribed(shell: Shell, stage: Stage, key: KeyPath) -> None:
-    """A wildcard may match more in this key than the scenario describes."""
+    """Handle a wildcard that may match more in this key than the scenario describes."""
     unknown = hidden(shell, key)
     if _reads(stage):
         shell.frames.append(Then("write", [[unknown], stage.out]))
@@ -130,13 +130,13 @@ def _resolved_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Thi
 
 
 def _looked_at(shell: Shell, thing: protocol.Thing | None) -> protocol.Thing | None:
-    """The key that a wildcard has matched, or else the one in the answer; None: it is not there."""
+    """Return the key that a wildcard matched, or else the queried key; None if it does not exist."""
     answer = shell.answer
     return thing or (answer.things[0] if answer is not None and answer.things else None)
 
 
 def _found(shell: Shell, key: KeyPath, thing: protocol.Thing | None, stage: Stage) -> protocol.Thing | None:
-    """The key that a cmdlet reads; where it is not there, that is an error."""
+    """Return the key that a cmdlet reads. If it is missing, report an error or output Unknown, and return None."""
     found, answer = _looked_at(shell, thing), shell.answer
     if found is not None:
         return found
@@ -157,16 +157,16 @@ def _no_property(key: KeyPath, name: str) -> Trouble:
 
 
 def _tolerates(shell: Shell, stage: Stage, key: KeyPath) -> bool:
-    """Whether a removal silences its error, where what it names is certainly absent.
+    """Return whether a removal suppresses its error and its missing target is certainly absent.
 
-    That may be a cleanup with nothing left to do, or a misspelt name. So it is not entered, and stays unresolved.
+    It may be a cleanup with nothing left to do, or a misspelled name, so it is not run and stays unresolved.
     """
     silent = stage.does.startswith("Remove-") and stage.action in ("silentlycontinue", "ignore")
     return silent and not around(shell).has_more(key)
 
 
 def _changed_then(shell: Shell, stage: Stage, key: KeyPath, missing: tuple[str, ...]) -> None:
-    """A change to a key or to a value has returned. `missing`: its error if it fails because that is not there."""
+    """Handle the result of a change. `missing` is the error to report if the key or value was not found."""
     if missing and shell.answer is not None and shell.answer.error == protocol.NOT_THERE:
         shell.complain(Trouble(*missing), stage.action, shown=True)
         return
@@ -248,7 +248,7 @@ def _names(stage: Stage) -> list[str]:
 
 
 def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Thing | None) -> None:
-    """Remove, clear, rename, copy or move values by their names. One that is missing is entered too, and fails."""
+    """Remove, clear, rename, copy or move values by name. A missing value is attempted too, and fails."""
     found = _looked_at(shell, thing)
     if what_if(stage):
         _found(shell, key, thing, stage)
@@ -278,7 +278,7 @@ def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.
 
 
 def _parts(trouble: Trouble | None) -> tuple[str, ...]:
-    """An error as data that a frame can hold."""
+    """Convert an error to plain data that a frame can store."""
     return () if trouble is None else (trouble.name, trouble.text, trouble.kind)
 
 
@@ -353,7 +353,7 @@ def _children_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
 
 
 def _matching_children_then(shell: Shell, stage: Stage, pattern: KeyPath) -> None:
-    """A wildcard lists the keys that match; with `-Recurse`, the keys below those."""
+    """List the keys that match a wildcard or, with `-Recurse`, the keys below them."""
     assert shell.answer is not None
     found, more = wildcards.matches(shell, pattern)
     if not stage.given.get("Recurse"):
@@ -368,7 +368,7 @@ def _matching_children_then(shell: Shell, stage: Stage, pattern: KeyPath) -> Non
 
 
 def _list(shell: Shell, stage: Stage, found: Iterable[protocol.Thing], depth: int, more: KeyPath | None) -> None:
-    """Hand keys on; with `-Name`, their paths below `depth`. `more`: a key that may have others."""
+    """Output keys or, with `-Name`, their paths below `depth`. `more` is a key that may have unlisted subkeys."""
     wanted = [operators.wildcard(text_of(pattern)) for pattern in each(stage.given.get("Include") or "*")]
     known, listed = around(shell), []
     for thing in found:
@@ -425,7 +425,7 @@ def _new_item(shell: Shell, stage: Stage, item: Any) -> None:
         if key is None:
             drives.change(shell, stage, path)
         elif stage.given.get("Name") is not None and wildcards.is_pattern(stage, path, key):
-            # Without -Name, the path is the new key's own, and is not expanded (the page of New-Item).
+            # Without -Name, the path names the new key and is not expanded (see the New-Item documentation).
             look(shell, wildcards.query(key), "wildcard", [stage, key, "new key"])
         else:
             _new_key(shell, stage, key, None)
@@ -448,7 +448,7 @@ def _new_key(shell: Shell, stage: Stage, key: KeyPath, _: protocol.Thing | None)
 
 
 def _make_sure_then(shell: Shell, stage: Stage, text: str, request: CreateKey) -> None:
-    """`New-Item KEY -ErrorAction ...` counts on its error: where the key is there, no change has failed."""
+    """Run `New-Item KEY -ErrorAction ...`. The script expects the error, so an existing key is harmless."""
     if shell.answer is not None and shell.answer.things:
         stage.harmless = True
         shell.complain(
@@ -483,7 +483,7 @@ def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Thin
     request: Request | None = None
     match stage.does:
         case "Remove-Item":
-            # Where it asks, whoever runs the script says yes; on another node nobody is there.
+            # Assume that the user confirms the prompt. On a remote node, nobody can.
             request = DeleteKey(at, recurse=bool(given.get("Recurse")) or shell.node is None)
         case "Clear-Item":
             request = DeleteValues(at)

@@ -1,6 +1,6 @@
-"""Registry data as PowerShell has it, and how its values become data of a type.
+"""Conversion between registry data and PowerShell values.
 
-Sources:  about_Registry_Provider, fact 184 (which type a value gets); recorded answers of the shell.
+Sources:  about_Registry_Provider, fact 184 (which type a value gets); recorded PowerShell output.
 """
 
 from __future__ import annotations
@@ -36,11 +36,11 @@ KINDS = {name.lower(): kind for name, kind in TYPES.items()}
 NAMES = {kind: name for name, kind in TYPES.items()}
 
 
-# --- what a key is ------------------------------------------------------------------------------------------
+# --- registry to PowerShell ---
 
 
 def data(value: Value) -> Any:
-    """A registry value as PowerShell has it; a text with variables of the system has them filled in."""
+    """Convert a registry value to a PowerShell value, expanding system variables in REG_EXPAND_SZ."""
     if is_placeholder(value):
         return Unknown(HIDDEN_DATA)
     plain = value.plain()
@@ -67,7 +67,7 @@ def data(value: Value) -> Any:
 
 
 def key_thing(found: protocol.Thing, around: Surroundings, node: str | None = None) -> Thing:
-    """A key as `Get-Item` hands it on."""
+    """Return the object that `Get-Item` outputs for a key."""
     path = found.properties["Path"]
     held = found.properties["Values"]
     full = f"HKEY_LOCAL_MACHINE\\{path}" if path else "HKEY_LOCAL_MACHINE"
@@ -99,13 +99,13 @@ def key_thing(found: protocol.Thing, around: Surroundings, node: str | None = No
 
 
 def _unexpanded(value: Value) -> Any:
-    """The data with its variables as they are written."""
+    """Return the data without expanding environment variables."""
     plain = value.plain()
     return plain if value.type == Type.EXPAND_SZ and plain is not None else data(value)
 
 
 def values_thing(found: protocol.Thing, around: Surroundings, names: list[str]) -> Thing | None:
-    """The values of a key as `Get-ItemProperty` hands them on; None: it has none of these names."""
+    """Return the object that `Get-ItemProperty` outputs, or None if the key has none of these names."""
     held = found.properties["Values"]
     wanted = [
         (name or "(default)", value)
@@ -121,13 +121,13 @@ def values_thing(found: protocol.Thing, around: Surroundings, names: list[str]) 
     return Thing(CUSTOM, [*((name, data(value)) for name, value in wanted), *places, *drive, *more])
 
 
-# --- data and types -----------------------------------------------------------------------------------------
+# --- PowerShell to registry ---
 
 _TOO_BAD = "System.Management.Automation.PSInvalidCastException"
 
 
 def in_kind(value: Any, written: str | None, kind: int) -> Value | None:
-    """The value as data of this type; None: it cannot be."""
+    """Convert a value to registry data of this type, or return None if that is impossible."""
     try:
         match kind:
             case Type.SZ:
@@ -169,7 +169,7 @@ def _whole(value: Any) -> int:
 
 
 def by_itself(value: Any) -> Value:
-    """The value in the type that it has of its own (fact 184). Raises Trouble."""
+    """Convert a value to registry data, inferring the type (fact 184). Raises ScriptError."""
     if isinstance(value, bool) or value is None:
         return Value.sz(text_of(value))
     if isinstance(value, Int64):
@@ -188,7 +188,7 @@ def by_itself(value: Any) -> Value:
 
 
 def value_for(stage: Stage, before: Value | None) -> Value:
-    """What `-Value` and `-Type` come to, where another value may stand already. Raises Trouble."""
+    """Convert `-Value` and `-Type` to registry data. `before` is the existing value, if any. Raises ScriptError."""
     value, written = stage.given.get("Value"), stage.given.get("*Value")
     named = stage.given.get("Type", stage.given.get("PropertyType"))
     if named is not None and text_of(named).lower() != "unknown":
@@ -212,6 +212,6 @@ def value_for(stage: Stage, before: Value | None) -> Value:
 
 
 def name_of(name: Any) -> str:
-    """The name of a value; `(default)` is the one without."""
+    """Return a value's name, or "" for `(default)`."""
     text = text_of(name)
     return "" if text.lower() == "(default)" else text

@@ -1,8 +1,8 @@
-"""`Invoke-Command -ComputerName NODE2 { ... }`: a block that runs on other nodes, and knows `$using:` alone.
+"""PowerShell remoting: `Invoke-Command` and sessions. A remote block sees the caller's variables only via `$using:`.
 
-Sources:  the pages of Invoke-Command, New-PSSession and Enter-PSSession (not to be called from a script, which goes on
-          where it is: PowerShell issues 16292 and 16350), about_Remote_Variables. An error that ends the block does not
-          end the script. A session keeps variables and functions from block to block (about_PSSessions).
+Sources:  the documentation of Invoke-Command, New-PSSession and Enter-PSSession (in a script, the next lines still run
+          locally: PowerShell issues 16292 and 16350), about_Remote_Variables. An error that ends the block does not end
+          the script. A session keeps variables and functions between blocks (about_PSSessions).
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ SESSION = "System.Management.Automation.Runspaces.PSSession"
 
 
 def _machines(given: dict[str, Any]) -> list[tuple[str, int | None]]:
-    """The machines that are named, or that sessions lead to, each with the id of its session."""
+    """Return the name and session id of each computer in `-ComputerName` and `-Session`."""
     sessions = (one for one in _given(given, "Session") if isinstance(one, Thing))
     return [
         (text_of(one.get("ComputerName")), one.get("Id")) if _is_session(one) else (text_of(one), None)
@@ -44,12 +44,12 @@ def _given(given: dict[str, Any], name: str) -> list[Any]:
 
 
 def node_of(shell: Shell, name: str) -> str | None:
-    """The node of that name, with or without its domain; None: it is in no cluster of ours."""
+    """Return the node with this name, with or without its domain, or None if it is not a simulated node."""
     return shell.disks.machine(name, shell.here)
 
 
 def session(shell: Shell, stage: Stage, item: Any) -> None:
-    """`New-PSSession`: an object that remembers where it leads."""
+    """Run `New-PSSession`."""
     if _is_other_endpoint(shell, stage):
         return
     opened = []
@@ -62,7 +62,7 @@ def session(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _close(shell: Shell, stage: Stage, item: Any) -> None:
-    """`Remove-PSSession`: where it is not known which, all are taken as closed."""
+    """Run `Remove-PSSession`. If the session is unknown, treat all sessions as closed."""
     values = [value for kind, _, value, _ in arguments(shell, stage.call) if kind == "value"]
     given = [one for value in (item, *values) for one in each(value) if one is not None]
     named = [one.get("Id") for one in given if _is_session(one)]
@@ -79,7 +79,7 @@ _DEFAULT_ENDPOINT = re.compile(r"(?:microsoft\.powershell|powershell\.\d[\d.]*)?
 
 
 def _is_other_endpoint(shell: Shell, stage: Stage) -> bool:
-    """Whether -ConfigurationName selects a 32-bit or a custom PowerShell. That is reported as unresolved."""
+    """Return whether -ConfigurationName selects a 32-bit or custom endpoint, and report it as unresolved."""
     name = text_of(stage.given.get("ConfigurationName"))
     if _DEFAULT_ENDPOINT.fullmatch(name):
         return False
@@ -89,7 +89,7 @@ def _is_other_endpoint(shell: Shell, stage: Stage) -> bool:
 
 
 def invoke(shell: Shell, stage: Stage, item: Any) -> None:
-    """Run the block on each machine, one after the other. Raises Trouble."""
+    """Run the block on each computer in turn. Raises ScriptError."""
     from failsim.shells.powershell.library import scripts, skipped  # noqa: PLC0415 - they need all cmdlets
 
     block = stage.given.get("ScriptBlock")
@@ -130,7 +130,7 @@ def invoke(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def enter(shell: Shell, stage: Stage, item: Any) -> None:
-    """`Enter-PSSession` in a script: a session is opened, and the script goes on here."""
+    """Handle `Enter-PSSession` in a script, where the following lines still run locally."""
     from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
 
     if skipped.next_change(shell, stage.call.line) is not None:
@@ -143,7 +143,7 @@ def enter(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def test(shell: Shell, stage: Stage, item: Any) -> None:
-    """`Test-Connection NODE2 -Quiet`, `Test-NetConnection`, `Test-WSMan`: a node of the cluster answers."""
+    """Run `Test-Connection`, `Test-NetConnection` or `Test-WSMan`. Only cluster nodes give a known result."""
     named = _given(stage.given, "ComputerName") or ([] if item is NOTHING else [item]) or ["."]
     for name in reversed(named):
         node = node_of(shell, text_of(name))
@@ -177,7 +177,7 @@ def _tested_then(shell: Shell, stage: Stage, node: str) -> None:
 
 
 def _reach(node: str) -> Look:
-    """Ask whether the machine answers."""
+    """Return a request that tests whether the node is reachable."""
     from failsim.commands.requests import Command, Nothing  # noqa: PLC0415
     from failsim.commands.requests import Shell as Tool  # noqa: PLC0415
 
@@ -185,14 +185,14 @@ def _reach(node: str) -> Look:
 
 
 def apart(shell: Shell) -> Scope:
-    """The scope of a block that runs elsewhere: it has copies of the variables of the script as `$using:NAME`."""
+    """Return the scope for a remote block, with copies of the script's variables as `$using:NAME`."""
     scope = Scope(None)
     outer: Scope | None = shell.run_frame().scope
     while outer is not None:
         for name, value in outer.variables.items():
             scope.variables.setdefault(f"using:{name}", copied(value, {}))
         outer = outer.outer
-    scope.variables.setdefault("using:whatifpreference", False)  # every session has it, though no script has set it
+    scope.variables.setdefault("using:whatifpreference", False)  # defined in every session
     return scope
 
 
@@ -215,7 +215,7 @@ def _remote_then(shell: Shell, stage: Stage, block: Block, given: list[Any], nod
 
 
 def run_in(shell: Shell, process: Process, code: Code, scope: Scope, out: Any, action: str) -> Run:
-    """Run a code in another PowerShell, whose exit codes stay there. `action`: what its errors do to the caller."""
+    """Run code in another PowerShell process, with separate exit codes. `action`: the caller's error action."""
     shell.frames.append(Then("status", [shell.status]))
     frame = shell.call(code, scope, out)
     frame.process, shell.status = process, None
@@ -224,7 +224,7 @@ def run_in(shell: Shell, process: Process, code: Code, scope: Scope, out: Any, a
 
 
 def _error_then(shell: Shell, record: Thing) -> None:
-    """An error that another machine shows is one of `Invoke-Command`, which may stop at it."""
+    """Treat a remote error as an error of `Invoke-Command`, which may stop because of it."""
     from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
 
     runs = ((at, frame) for at, frame in enumerate(shell.frames) if type(frame) is Run and frame.open)

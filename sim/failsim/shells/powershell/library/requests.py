@@ -1,4 +1,4 @@
-"""What cmdlets ask of the world: to look, or to change something, as one would type it."""
+"""Helpers with which cmdlets send queries and changes to the simulator."""
 
 from __future__ import annotations
 
@@ -16,17 +16,15 @@ from failsim.syntax.quoting import quote_powershell
 ALREADY_THERE = "ERROR_ALREADY_EXISTS"
 NO_TARGET = Reason("the command found nothing to change", DESCRIBE_INPUT)
 
-# --- asking -------------------------------------------------------------------------------------------------
-
 
 def look(shell: Shell, request: Request, then: str, given: list[Any]) -> None:
-    """Ask for what only reads, and go on with the answer."""
+    """Send a read-only request, then run the continuation `then`."""
     command = Command("", Tool.POWERSHELL, request)
     shell.frames.append(Then(then, given, Look(command, shell.node)))
 
 
 def enter(shell: Shell, text: str, request: Request, line: int, then: str, given: list[Any]) -> None:
-    """Run what changes something, and go on with the answer."""
+    """Send a request that changes state, then run the continuation `then`."""
     node = shell.node
     label = f"line {line}" + (f" on {node}" if node else "")
     command = Command(text, Tool.POWERSHELL, request)
@@ -34,7 +32,7 @@ def enter(shell: Shell, text: str, request: Request, line: int, then: str, given
 
 
 def typed(name: str, *given: tuple[str, Any]) -> str:
-    """A command as one would type it, with what its variables hold."""
+    """Format a command line with its variables expanded."""
     words = [name]
     for parameter, value in given:
         if value is True:
@@ -45,7 +43,7 @@ def typed(name: str, *given: tuple[str, Any]) -> str:
 
 
 def quoted(value: Any) -> str:
-    """A value as it is written in a command."""
+    """Format a value as a PowerShell argument."""
     if isinstance(value, list):
         return ",".join(map(quoted, value)) or "@()"
     if isinstance(value, bool):
@@ -61,7 +59,7 @@ def quoted(value: Any) -> str:
 
 
 def complain_of_answer(shell: Shell, stage: Stage, hands_on: Any = None) -> None:
-    """A command that changed something has returned."""
+    """Report the error of a completed change, or output `hands_on` if it succeeded."""
     answer = shell.answer
     assert answer is not None
     if answer.status or answer.error:
@@ -76,7 +74,7 @@ def complain_of_answer(shell: Shell, stage: Stage, hands_on: Any = None) -> None
 
 
 def miss_target(shell: Shell, stage: Stage, error: str = "") -> None:
-    """One target of a command does not exist. The command is unresolved, whatever becomes of its other targets."""
+    """Mark the command as unresolved because one target does not exist, even if its other targets do."""
     why = Reason(f"the command fails: {error}", DESCRIBE_INPUT) if error else NO_TARGET
     shell.evidence[stage.call.source].miss(stage.call.point, why)
 

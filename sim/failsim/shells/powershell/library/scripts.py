@@ -1,8 +1,6 @@
-"""Other texts that a script runs: scripts beside it, modules, what `Invoke-Expression` is given.
+"""Running other code: script files, modules, `Invoke-Expression`, `Start-Job` and `Measure-Command`.
 
-`Measure-Command` runs a block, and says how long that takes.
-
-Sources:  about_Scripts (the call operator, dot sourcing), the pages of the cmdlets.
+Sources:  about_Scripts (the call operator, dot sourcing), the cmdlets' documentation.
 """
 
 from __future__ import annotations
@@ -44,9 +42,9 @@ CMDLETS = (
 
 
 def script(shell: Shell, name: str, line: int, *ends: str) -> Block | None:
-    """The script of that name, without an ending or with one of these; None: there is none that is known here.
+    """Load and compile a script file, trying each extension in `ends`. Return None if it is not available.
 
-    Raises Trouble for one that PowerShell does not read.
+    A file with a syntax error is reported as skipped, and loads as an empty block.
     """
     for path in (name, *(f"{name}{end}" for end in ends)):
         text = files.text(shell, path) if path.lower().endswith(ends) else None
@@ -64,7 +62,7 @@ def script(shell: Shell, name: str, line: int, *ends: str) -> Block | None:
 
 
 def _import(shell: Shell, stage: Stage, item: Any) -> None:
-    """A module that lies beside the script is run, and leaves its functions; what others have is not known.
+    """Run a module from the script's folder to define its functions. The contents of other modules are unknown.
 
     Assumed: loading an installed module changes nothing.
     """
@@ -80,12 +78,12 @@ def _import(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def is_module_path(name: Any) -> bool:
-    """Whether the name of a module may be that of a script, whose code runs when it is imported."""
+    """Return whether a module name may be a script file, whose code runs on import."""
     return type(name) is Unknown or text_of(name).lower().endswith((".psm1", ".ps1"))
 
 
 def block(text: str, line: int) -> Block:
-    """A text as a block, which stands on this line. Raises Trouble."""
+    """Compile text into a script block located at `line`. Raises ScriptError."""
     try:
         return Block(Compiler(text, inside=line).script(read(text)), text)
     except SyntaxProblem as problem:
@@ -109,7 +107,7 @@ def _evaluate(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
-    """A job has a PowerShell of its own."""
+    """Run a job in its own PowerShell process."""
     if stage.given.get("RunAs32"):
         pass_over(shell, stage.call.text, BITS_32, stage.call.line)
         return
@@ -129,7 +127,7 @@ def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
 
 
 def _measure(shell: Shell, stage: Stage, item: Any) -> None:
-    """What the block writes goes nowhere."""
+    """Run the block and discard its output. The duration is unknown."""
     block = stage.given.get("Expression")
     if not isinstance(block, Block):
         pass_over(shell, stage.call.text, f"{stage.does} is not supported with these arguments", stage.call.line)

@@ -1,6 +1,6 @@
-"""The service cmdlets. They act on a service behind the cluster's back (fact 140).
+"""The service cmdlets. They control a service directly, bypassing the cluster (fact 140).
 
-Sources:  the pages of Get-, Set-, Start-, Stop- and Restart-Service for Windows PowerShell 5.1.
+Sources:  the documentation of Get-, Set-, Start-, Stop- and Restart-Service for Windows PowerShell 5.1.
 """
 
 from __future__ import annotations
@@ -31,10 +31,10 @@ CMDLETS = (
 
 
 class _Selected(Struct, frozen=True):
-    """What one name, pattern or service object means.
+    """The services that one name, pattern or service object selects.
 
-    `services`: the cluster service and the services of resources among them. `doubt`: why it may mean more of those.
-    `machine`: the machine of a service object; empty for a name.
+    `services`: the matches that are the cluster service or belong to a resource. `doubt`: why there may be more.
+    `machine`: the computer of a service object; empty for a name.
     """
 
     name: str
@@ -44,7 +44,7 @@ class _Selected(Struct, frozen=True):
 
 
 def _selected(shell: Shell, stage: Stage, item: Any) -> list[_Selected]:
-    """The services that a cmdlet is about. Raises Trouble."""
+    """Return the services that a cmdlet targets. Raises ScriptError."""
     display = "DisplayName" in stage.given
     default = "*" if stage.does == "Get-Service" else None
     given = next((stage.given[name] for name in ("Name", "DisplayName", "InputObject") if name in stage.given), item)
@@ -69,7 +69,7 @@ def _resolved(shell: Shell, given: Any, *, display: bool) -> _Selected:
 
 
 def _is_settled(shell: Shell, stage: Stage, selected: _Selected) -> bool:
-    """Whether a change of these services can be modelled. Otherwise, or if there may be more, it is unresolved."""
+    """Return whether a change to these services can be modelled. If not, or if more may match, it is unresolved."""
     line, text = stage.call.line, stage.call.text
     if selected.doubt:
         shell.pass_over(line, text, f"service {show(selected.name)} may affect the cluster: {selected.doubt}")
@@ -101,7 +101,7 @@ _VERBS = {"running": "start", "stopped": "stop"}
 
 
 def _set(shell: Shell, stage: Stage, item: Any) -> None:
-    """`Set-Service NAME -StartupType Manual -Status Stopped`: as `sc config` and `net` do it."""
+    """Run `Set-Service` as the equivalent `sc config` and `net` commands."""
     start, status = (text_of(stage.given.get(name)).lower() for name in ("StartupType", "Status"))
     for selected in reversed(_selected(shell, stage, item)):
         elsewhere = shell.disks.machine(selected.machine or ".", shell.here) != shell.here
@@ -123,7 +123,7 @@ def _get(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _write(shell: Shell, stage: Stage, selected: _Selected, machine: str) -> None:
-    """Write the services as they are on a machine. Only those of the cluster are known."""
+    """Output the services' state on a computer. Only clustered services are known."""
     node, pattern = shell.disks.machine(machine, shell.here), has_wildcards(selected.name)
     if node is None or pattern or not selected.services:
         why = f"depends on the service {selected.name}, which is not a clustered service and is not simulated"

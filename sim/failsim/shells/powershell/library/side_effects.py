@@ -1,7 +1,7 @@
-"""Whether a command or method call, as it is written, could change a registry, a service or the cluster.
+"""Static check of whether a command or method call could change a registry, a service or the cluster.
 
-The allow-list (`failsim.commands.side_effects`) decides. This module turns the syntax tree into its arguments, and
-narrows the answer for modelled cmdlets whose target is known: a file is no key, and not every service is clustered.
+The allow-list (`failsim.commands.side_effects`) decides. This module extracts its arguments from the syntax tree, and
+narrows the result for modelled cmdlets with a known target: a file is not a key, and not every service is clustered.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from failsim.shells.powershell.runtime.values import Kind, Unknown, text_of
 from failsim.syntax.powershell.lexer import Node
 
 Lookup = Callable[[str], Any]
-"""Gives the value of a variable, or Unknown."""
+"""Returns the value of a variable, or Unknown."""
 
 ANYTHING = Unknown("")
 
@@ -37,18 +37,18 @@ RUNS_BLOCKS = ("Invoke-Command", "Start-Job", "Measure-Command")
 
 
 def cmdlet_name(name: str) -> str:
-    """The name of a cmdlet that the interpreter knows, also by its alias; empty for any other command."""
+    """Return the canonical name of a supported cmdlet or alias, or "" for any other command."""
     known = CMDLETS.get(ALIASES.get(name.lower(), name).lower().rpartition("\\")[2])
     return "" if known is None else known.name
 
 
 def must_prove(cmdlet: str) -> bool:
-    """Whether a cmdlet that the interpreter knows can change something, by itself or by the code that it runs."""
+    """Return whether a supported cmdlet can change something, directly or through code that it runs."""
     return side_effects.may_change(cmdlet) or cmdlet in (*RUNS_BLOCKS, "Invoke-Expression", "Import-Module")
 
 
 def command_may_change(shell: Shell, name: str, arguments: Sequence[tuple[str, Any]], *, piped: bool) -> bool:
-    """Whether a command could change something. `arguments`: parameter names (empty for none) and their values."""
+    """Return whether a command could change something. `arguments`: (parameter name or "", value) pairs."""
     cmdlet = cmdlet_name(name)
     if not cmdlet:
         words = [word for parameter, value in arguments for word in (f"-{parameter}", value) if word not in ("-", None)]
@@ -78,7 +78,7 @@ _SWITCHES = ("Force", "Recurse", "PassThru", "Verbose", "NoWait")
 
 
 def _targets(arguments: Sequence[tuple[str, Any]], *parameters: str) -> list[Any]:
-    """The values of these parameters, and those that may be positional."""
+    """Return the values of these parameters, and all values that may be positional."""
     return [
         value
         for name, value in arguments
@@ -87,12 +87,12 @@ def _targets(arguments: Sequence[tuple[str, Any]], *parameters: str) -> list[Any
 
 
 _FILE = re.compile(r"[a-z]:|\\\\|(?:env|variable|function|alias|hkcu):", re.IGNORECASE)
-"""How a path begins that is not below HKEY_LOCAL_MACHINE, such as `D:\\Logs`."""
+r"""Matches the start of a path outside HKEY_LOCAL_MACHINE, such as `D:\Logs`."""
 _CHANGES_LOCATION = ("cd", "chdir", "sl", "set-location", "pushd", "push-location")
 
 
 def may_move_to_key(shell: Shell, cmdlet: str, paths: Sequence[Any]) -> bool:
-    """Whether a command may change the current location to a key, or away from one."""
+    """Return whether a command may change the current location to or from a key."""
     texts = (path.begins if type(path) is Unknown else text_of(path) for path in paths)
     return cmdlet in MOVES and (in_registry(shell) or not all(map(_FILE.match, texts)))
 
@@ -122,7 +122,7 @@ def _may_be_clustered(shell: Shell, name: Any) -> bool:
 
 
 def value_of(node: Node, lookup: Lookup) -> Any:
-    """An argument as a text, as far as that is known without running anything."""
+    """Evaluate an argument statically, as text or Unknown."""
     match node:
         case ("const", _, value):
             return value
@@ -143,7 +143,7 @@ def value_of(node: Node, lookup: Lookup) -> Any:
 
 
 def _arguments(given: Sequence[Node], lookup: Lookup) -> list[tuple[str, Any]]:
-    """The arguments of a command node. A value belongs to the parameter name before it."""
+    """Return the (name, value) pairs of a command node. A value belongs to the parameter name before it."""
     found: list[tuple[str, Any]] = []
     for kind, _, *what in given:
         if kind == "parameter":
@@ -156,7 +156,7 @@ def _arguments(given: Sequence[Node], lookup: Lookup) -> list[tuple[str, Any]]:
 
 
 def node_may_change(shell: Shell, node: Node, lookup: Lookup, *, piped: bool) -> bool:
-    """Whether a command node could change something by itself. The script blocks written in it are not counted."""
+    """Return whether a command node could change something, not counting the script blocks in it."""
     _, _, _, name, given, _ = node
     if name[0] == "block":
         return False
@@ -175,7 +175,6 @@ def node_may_change(shell: Shell, node: Node, lookup: Lookup, *, piped: bool) ->
 
 
 def method_may_change(node: Node) -> bool:
-    """Whether a method call could change something."""
     _, _, of, name, given, static = node
     called = name[2].lower() if name[0] == "const" and isinstance(name[2], str) else ""
     if called == "foreach":  # its argument may be the name of a method
@@ -194,7 +193,7 @@ _ON_OPEN_KEYS = ("opensubkey", "close", "dispose", "flush")
 
 
 def assigns_cluster_property(node: Node) -> bool:
-    """Whether a statement is like `$resource.RestartAction = 0`."""
+    """Return whether a statement is like `$resource.RestartAction = 0`."""
     match node:
         case ("assign", _, ("member", _, _, ("const", _, str(name)), _), *_):
             return name.lower() in SETTABLE
@@ -202,7 +201,7 @@ def assigns_cluster_property(node: Node) -> bool:
 
 
 def point_may_change(shell: Shell, point: Point, lookup: Lookup) -> bool:
-    """Whether a point of an inventory could change something by itself."""
+    """Return whether a coverage point could itself change something."""
     if point.kind == COMMAND:
         return node_may_change(shell, point.node, lookup, piped=point.piped)
     if point.kind == METHOD:
@@ -211,12 +210,12 @@ def point_may_change(shell: Shell, point: Point, lookup: Lookup) -> bool:
 
 
 def called_name(node: Node) -> str:
-    """The name of a command node in lower case; empty if it has to be computed."""
+    """Return a command's name in lower case, or "" if it is computed at run time."""
     return str(node[3][2]).lower() if node[3][0] == "const" else ""
 
 
 def changing_points(shell: Shell, sources: Sequence[Compiler], lookup: Lookup) -> list[int]:
-    """For each text, the points that could change something. A call counts if its function has such a point."""
+    """Return a bit mask per source of the points that could change something, including by calling a function."""
     functions = {each.name for source in sources for each in source.inventory.points if each.name[:1] not in ("", "$")}
     found = [
         sum(
@@ -241,16 +240,16 @@ def changing_points(shell: Shell, sources: Sequence[Compiler], lookup: Lookup) -
 
 
 def _is_modelled(node: Node) -> bool:
-    """A script may define a function of such a name only for the case that the real command is missing."""
+    """Return whether the command is built in. A script may define such a function only as a fallback."""
     return bool(cmdlet_name(called_name(node))) or called_name(node) in PROGRAMS
 
 
 _STATEMENT = re.compile(r"(?:'[^'\n]*'|\"[^\"\n]*\"|\([^()\n]*\)|\{[^{}\n]*\}|[^;}\n])*")
-"""A statement up to its end, as far as that matters to show it."""
+"""Matches a statement up to its end, accurately enough for display."""
 
 
 def written(source: Compiler, node: Node) -> str:
-    """A command, method call or statement as it is written."""
+    """Return the source text of a command, method call or statement."""
     if node[0] == "command":
         return source.text[node[1] : node[5]].strip()
     while node[0] in ("call", "member", "index"):

@@ -1,9 +1,10 @@
-"""What depends on something that nobody knows here: it is not run, and said by line where it changes anything.
+"""Side-effect analysis of code that is skipped because it depends on an unknown value.
 
-What a machine has that is not simulated is `values.Unknown`, and so is all that is made of it. Where that decides
-whether statements run, what they would have set or handed on is not known either.
+Machine state that is not simulated is `values.Unknown`, as is everything computed from it. If such a value decides
+whether statements run, they are skipped: each line that could change something is reported, and their variables and
+output become unknown.
 
-Assumed:  what only looks does not fail.
+Assumed:  read-only commands do not fail.
 """
 
 from __future__ import annotations
@@ -28,28 +29,29 @@ from failsim.syntax.powershell.lexer import Node
 _TO_THE_SHELL = frozenset(
     ["Credential", "ErrorAction", "WarningAction", "ErrorVariable", "Verbose", "Debug", "Encoding", "Description"]
 )
-"""Parameters that may hold anything: what a command does is the same."""
+"""Parameters whose values do not affect what a command does, so they may be unknown."""
 
 _LOCATION = "global:*location"
-"""Stands for the current location among the variables that statements set."""
+"""A pseudo-variable for the current location in `sets`."""
 
 _DEEPEST = 60
-"""A survey enters no function from deeper than this, counted in calls, blocks and operands."""
+"""The depth (in calls, blocks and operands) beyond which the analysis does not enter functions."""
 
 _SILENT = (*QUIET, "Write-Host", "Write-Error", "Start-Sleep", "Set-Location", "Set-Variable", "Set-ItemProperty")
 
 
-# --- what statements would do -------------------------------------------------------------------------------
+# --- static analysis ---
 
 
 class Survey:
-    """What statements would do. `changes`: the lines that change something, or leave; `sets`: their variables.
+    """The possible effects of statements, found by walking their syntax tree.
 
-    `hands`: they hand something on. `jumps`: they leave a loop or a function, besides.
+    `changes`: lines that change something. `sets`: assigned variables. `hands`: whether there is output.
+    `jumps`: statements that exit a loop, a function or the script.
     """
 
     def __init__(self, shell: Shell, scope: Scope, seen: frozenset[int] = frozenset(), about: str = "") -> None:
-        """`about`: what is done to this key, or below it, does not count."""
+        """Changes to the key `about`, or below it, are ignored."""
         self.shell = shell
         self.about = about
         self.scope = scope
@@ -74,7 +76,7 @@ class Survey:
         return inner
 
     def _place(self, node: Node) -> tuple[int, str]:
-        """The line of a node, and how it is written there."""
+        """Return a node's line number and source text."""
         return self.source.line(node[1]), side_effects.written(self.source, node)
 
     def _change(self, node: Node) -> None:
@@ -148,7 +150,7 @@ class Survey:
                 self._each(parts, hands=False)
 
     def _walk_bodies(self, parts: Sequence[Any], *, hands: bool) -> None:
-        """What a loop has: lists are statements, or the clauses of a switch."""
+        """Walk the parts of a loop. Lists are statements or switch clauses."""
         for part in parts:
             if isinstance(part, list):
                 for each in part:
@@ -160,7 +162,7 @@ class Survey:
                 self._walk(part)
 
     def _target(self, node: Any) -> None:
-        """What is assigned to: a variable, or what belongs to one."""
+        """Record the target of an assignment: a variable, or a member or element of one."""
         while isinstance(node, tuple) and node[0] in ("member", "index", "cast", "paren", "call"):
             if node[0] == "member" and node[3][0] == "const" and node[3][2].lower() in side_effects.SETTABLE:
                 self._change(node)
@@ -205,14 +207,14 @@ class Survey:
         self._each(parts, hands=hands)
 
     def _is_about(self, words: list[Any]) -> bool:
-        """Whether a command only makes the key that is asked about, or sets values in it."""
+        """Return whether a command only creates the key `self.about` or sets values in it."""
         texts = [word for word in words if isinstance(word, str)]
         joined = [f"{one}\\{other}" for one, other in pairwise(texts)]  # New-Item PARENT -Name KEY
         keys = (key_of(self.shell, text.replace("HKLM\\", "HKLM:\\")) for text in (*texts, *joined))
         return bool(self.about) and any(key is not None and str(key).lower().startswith(self.about) for key in keys)
 
     def _function(self, code: Code, *, hands: bool) -> None:
-        """A function is surveyed again only if more of its variables may hold anything than the last time."""
+        """Analyze a called function. The result is cached until more of its variables may be unknown."""
         if code.number in self.seen:
             self.hands = self.hands or hands
             return
@@ -231,44 +233,44 @@ class Survey:
             self.jumps.setdefault("script", inner.jumps["script"])
 
     def _variable(self, name: str) -> Any:
-        """The value that a variable would have there, as far as that is known without running anything."""
+        """Return a variable's value at this point, if it is known statically."""
         changed = name.lower() in self.sets or name.lower() in self.parameters
         return side_effects.ANYTHING if changed else self.shell.variable(name, self.scope)
 
 
 def text_of_any(value: Any) -> Any:
-    """A value as a text, or what it holds that is not known."""
+    """Return a value as text, or the first Unknown in it."""
     held = held_in(value)
     return held if held is not None else text_of(value)
 
 
 def held_in(value: Any) -> Unknown | None:
-    """What is not known in a value."""
+    """Return the first Unknown in a value, or None."""
     if type(value) is Unknown:
         return value
     return next((each for each in value if type(each) is Unknown), None) if isinstance(value, list) else None
 
 
-# --- what is not run ----------------------------------------------------------------------------------------
+# --- skipping statements ---
 
 
 def leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, after: int | None) -> None:
-    """Do not run these statements, and go on at `after`."""
+    """Skip these statements and continue at `after`."""
     if after is not None:
         _hand_over(shell, frame, after)
     _leave_out(shell, frame, unknown, doubt, frame.outs[-1])
 
 
 def _hand_over(shell: Shell, frame: Run, to: int) -> None:
-    """Jump over steps whose changes have been surveyed."""
+    """Jump over instructions whose effects have been analyzed."""
     shell.evidence_of(frame.code.whole.source).hand_over(frame.points_before(to))
     frame.at = to
 
 
 def only_makes(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt) -> bool:
-    """Whether statements only make what is missing, if it is: `if (!(Test-Path KEY)) { New-Item KEY }`.
+    """Return whether statements only create a missing key: `if (!(Test-Path KEY)) { New-Item KEY }`.
 
-    Then it is the same in the end, whatever the answer; they run as if only that were there which the scenario lists.
+    Both branches then have the same result, so they run as if only the keys in the scenario existed.
     """
     if not unknown.about or not unknown.among or not doubt.first:
         return False
@@ -282,7 +284,7 @@ def only_makes(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt) -> bool
 
 
 def _leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, out: Any, own: Code | None = None) -> None:
-    """`own`: the function or script block whose statements these are; its parameters may hold anything."""
+    """Skip statements. `own` is the function or block that contains them; its parameters may be anything."""
     unknown = Unknown(unknown.why)
     found = Survey(shell, frame.scope, frozenset() if own is None else frozenset({own.number}))
     found.parameters |= {each.name.lower() for each in own.parameters} if own is not None else set()
@@ -300,7 +302,7 @@ def _leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, out: An
 
 
 def _forget(shell: Shell, frame: Run, found: Survey, unknown: Unknown) -> None:
-    """Whatever the surveyed statements would have set is unknown from now on."""
+    """Mark the variables that the skipped statements could set as unknown."""
     for name in sorted(found.sets - {_LOCATION}):
         frame.scope.variables[name.rpartition(":")[2]] = unknown
     if _LOCATION in found.sets:
@@ -308,7 +310,7 @@ def _forget(shell: Shell, frame: Run, found: Survey, unknown: Unknown) -> None:
 
 
 def _jump(shell: Shell, frame: Run, unknown: Unknown, what: str) -> bool:
-    """Leave a loop or a function that changes nothing: whatever it comes to is not known. False: it does."""
+    """Exit a loop or function that changes nothing, making its results unknown. Return False if it may change state."""
     if what == "loop":
         place = next((at for at in reversed(range(len(frame.open))) if frame.open[at][0] == "loop"), None)
         if place is None:
@@ -337,7 +339,7 @@ def _jump(shell: Shell, frame: Run, unknown: Unknown, what: str) -> bool:
 
 
 def end_here(shell: Shell, why: str) -> None:
-    """Run nothing more of the script, and say what would come first."""
+    """Stop the script, and report the first change that it no longer reaches."""
     left = next_change(shell, shell.line())
     shell.prove()  # the command that shuts the node down
     shell.abandon_all(why)
@@ -346,13 +348,13 @@ def end_here(shell: Shell, why: str) -> None:
 
 
 def next_change(shell: Shell, line: int) -> tuple[int, str] | None:
-    """The first line below one, and what stands there, that would change something."""
+    """Return the line number and text of the first change after `line`."""
     later = [place for place in Survey(shell, shell.root).of(shell.code.whole).changes if place[0] > line]
     return min(later, default=None)
 
 
 def behind(shell: Shell, frame: Run) -> tuple[int, str] | None:
-    """The first change among the statements that a code has not come to."""
+    """Return the first change among the statements that a frame has not reached."""
     return min(_later(shell, frame), default=None)
 
 
@@ -363,7 +365,7 @@ def _later(shell: Shell, frame: Run) -> dict[tuple[int, str], Location]:
 
 
 def leave_behind(shell: Shell, frame: Run, why: str = "") -> None:
-    """Say what a script that another one has called would have changed, had it not ended before, and not well."""
+    """Report the first change that a called script did not reach because it failed."""
     left = behind(shell, frame)
     if left is not None:
         why = why or f"the called script exits with code {shell.status} before it reaches this command"
@@ -374,7 +376,7 @@ def leave_behind(shell: Shell, frame: Run, why: str = "") -> None:
 
 
 def held(stage: Stage, item: Any) -> Unknown | None:
-    """What a command is given that is not known, and that matters to it."""
+    """Return the first Unknown in a command's input or in the arguments that affect it."""
     if type(item) is Unknown:
         return item
     given = (value for name, value in stage.given.items() if name.lstrip("*") not in _TO_THE_SHELL)
@@ -382,7 +384,7 @@ def held(stage: Stage, item: Any) -> Unknown | None:
 
 
 def depends(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
-    """A command does not run, since what it would do is not known: nor is what it would hand on."""
+    """Skip a command whose effect depends on an unknown value. Its output is unknown too."""
     paths = [stage.given[name] for name in ("Path", "LiteralPath") if name in stage.given]
     if side_effects.may_move_to_key(shell, stage.does, paths or [unknown]):
         forget_location(shell, unknown.why)
@@ -414,7 +416,7 @@ def depends(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
 
 
 def _may_change(shell: Shell, stage: Stage, item: Any, blocks: Sequence[Code]) -> bool:
-    """Whether a cmdlet with an unknown argument could change something."""
+    """Return whether a cmdlet with an unknown argument could change something."""
     if stage.does in side_effects.RUNS_BLOCKS and blocks:
         return any(code.whole.points & shell.evidence_of(code.whole.source).suspects for code in blocks)
     given = [
@@ -425,7 +427,7 @@ def _may_change(shell: Shell, stage: Stage, item: Any, blocks: Sequence[Code]) -
 
 
 def method(shell: Shell, unknown: Unknown, name: str, given: Sequence[Any], text: str) -> Any:
-    """A method of what is not known, or one that is given such a thing."""
+    """Skip a method call whose object or argument is unknown."""
     unknown = Unknown(unknown.why)
     blocks = [value for value in given if isinstance(value, Block)]
     for block in blocks:
@@ -436,4 +438,3 @@ def method(shell: Shell, unknown: Unknown, name: str, given: Sequence[Any], text
 
 
 THEN = {"left behind": leave_behind}
-"""What is said later of what has ended."""

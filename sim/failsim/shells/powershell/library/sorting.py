@@ -1,6 +1,6 @@
-"""The cmdlets that hold objects against one another: `Sort-Object`, `Group-Object`, `Compare-Object`.
+"""`Sort-Object`, `Group-Object` and `Compare-Object`.
 
-Sources:  the page of each (Microsoft.PowerShell.Utility); recorded answers of the shell.
+Sources:  the cmdlets' documentation (Microsoft.PowerShell.Utility); recorded PowerShell output.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ def _wanted(stage: Stage) -> list[Any]:
 
 
 def _with_keys(shell: Shell, stage: Stage) -> None:
-    """Go on once it is known what `-Property` makes of each object: a block has to run for that."""
+    """Evaluate `-Property` for each object, which may run script blocks, then sort or group."""
     keys: list[list[list[Any]]] = []
     blocks = []
     for item in stage.kept:
@@ -65,7 +65,7 @@ def _descends(wanted: Any, stage: Stage) -> bool:
 
 def _order(one: Any, other: Any) -> int:
     try:
-        return -operators.order(other, one)  # the earlier of two says in which type they are compared
+        return -operators.order(other, one)  # the earlier operand determines the type of the comparison
     except Trouble:
         return operators.order_texts(values.within(one), values.within(other))
 
@@ -96,7 +96,7 @@ def _grouped(stage: Stage, rows: list[Any]) -> list[Any]:
 
 
 def _compare(shell: Shell, stage: Stage) -> None:
-    """What only one side has; an object is matched once. Raises Trouble."""
+    """Output the objects that only one side has; each object matches at most once. Raises ScriptError."""
     if any(isinstance(name, Block | Table) for name in _wanted(stage)):
         raise Trouble("NotFollowed", "calculated properties in Compare-Object are not supported")
     given, names = stage.given, [text_of(name) for name in _wanted(stage)]

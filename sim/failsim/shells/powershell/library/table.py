@@ -1,11 +1,9 @@
-"""All cmdlets that are known, by what they do with an object that comes to them, and when no more come.
+"""Dispatch tables for all supported cmdlets: begin, process (`TAKE`) and end (`FINISH`) handlers.
 
-Each module has those of its subject: `objects`, `saying`, `variables`, `remote` the language's own, `provider` and
-`paths` the registry's, `clusters`, `services` and `computers` the cluster's.
-Here are those that only show, log or keep something, and those that look at what is not simulated.
-`programs` has what is no cmdlet.
+The tables are merged from the sibling modules. This module adds the cmdlets that only display, log or store data, and
+those that query state that is not simulated. `native` handles commands that are not cmdlets.
 
-Sources:  the pages of the cmdlets of Microsoft.PowerShell.Core, Utility and Management.
+Sources:  the cmdlet documentation of Microsoft.PowerShell.Core, Utility and Management.
 """
 
 from __future__ import annotations
@@ -47,7 +45,7 @@ from failsim.shells.reasons import Reason
 __all__ = ["BEGIN", "CMDLETS", "FINISH", "LOOKING", "OWN_BINDING", "QUIET", "TAKE", "THEN"]
 
 OWN_BINDING = frozenset({"Where-Object", "Write-Output", "Write-Host", *QUIET, *LOOKING})
-"""Cmdlets that take their arguments as they come."""
+"""Cmdlets that bypass parameter binding and read their raw arguments."""
 
 CMDLETS: dict[str, Cmdlet] = {
     known.name.lower(): known
@@ -93,11 +91,11 @@ def _if_allowed(take: Take, shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _swallow(_: Shell, __: Stage, ___: Any) -> None:
-    """What goes to the screen, to a file or nowhere."""
+    """Discard output that goes to the screen, to a file or nowhere."""
 
 
 def _look_up(shell: Shell, stage: Stage, _: Any) -> None:
-    """What it finds is not known, nor how much of it."""
+    """Output one Unknown in place of any number of results."""
     if not stage.kept:
         stage.kept = [True]
         shell.write([native.found_by(stage.does)], stage.out)
@@ -146,4 +144,4 @@ THEN: dict[str, Callable[..., None]] = {
     **remoting.THEN,
     **validation.THEN,
 }
-"""What is done when the frames above are over, or the world has answered."""
+"""Continuations by name. Each runs when the frames above it finish or the simulator answers."""

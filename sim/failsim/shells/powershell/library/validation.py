@@ -1,7 +1,7 @@
-"""`[ValidateRange(1, 60)]` and its like: a function does not run with what they refuse.
+"""Parameter validation attributes such as `[ValidateRange(1, 60)]`.
 
 Sources:  about_Functions_Advanced_Parameters.
-Assumed:  what is not known here passes.
+Assumed:  unknown values pass validation.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _HOLDS = {
     "notnull": "$null -ne $_",
     "notnullorempty": "$null -ne $_ -and ($_ -isnot [string] -or $_.Length)",
 }
-"""What each attribute asks of a value, in PowerShell."""
+"""The test for each attribute, as PowerShell code."""
 
 _ATTRIBUTE = re.compile(
     rf"\[\s*Validate({'|'.join(_HOLDS)})\s*\((.*?)(?:,\s*\w+\s*=[^{{}}]*)?\)\s*\]", re.I | re.DOTALL
@@ -35,7 +35,7 @@ _ATTRIBUTE = re.compile(
 
 
 def validate(shell: Shell, parameter: Parameter, value: Any, line: int) -> None:
-    """Have a value looked at before whatever is on the frames runs. Raises Trouble."""
+    """Validate a value before the frames already on the stack run. Raises ScriptError."""
     said = "".join(parameter.attributes).lower()
     items = each(value)
     empty = value is None or (parameter.kind and (not items or any(one == "" for one in items)))
@@ -67,7 +67,7 @@ def _validated_then(_: Shell, name: str, said: list[Any], is_pattern: bool) -> N
 
 
 def _assign_then(shell: Shell, frame: Run, name: str, kind: str | None) -> None:
-    """The value on the stack has passed the attributes of its variable."""
+    """Assign the value on the stack, which has passed its variable's validation."""
     frame.values[-1] = shell.assign(name, frame.values[-1], kind, frame.scope)
 
 

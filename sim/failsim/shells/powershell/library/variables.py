@@ -1,6 +1,6 @@
-"""The cmdlets that make objects and variables, or tell what there is.
+"""Cmdlets for variables and new objects, plus `Get-Module` and `Get-Command`.
 
-Sources:  the page of each (Microsoft.PowerShell.Core and Utility).
+Sources:  the cmdlets' documentation (Microsoft.PowerShell.Core and Utility).
 """
 
 from __future__ import annotations
@@ -73,7 +73,7 @@ def _add_member(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _names(stage: Stage) -> list[str]:
-    """The variables that a cmdlet changes. Raises Trouble unless it is certain which, and how."""
+    """Return the variables that a cmdlet changes. Raises ScriptError if the names or options are uncertain."""
     given = stage.given
     try:
         names = [text_of(name).lower() for name in each(given.get("Name"))]
@@ -110,7 +110,7 @@ def _set(shell: Shell, stage: Stage, scope: Scope, name: str, value: Any) -> Non
 
 
 def _scope(shell: Shell, stage: Stage) -> Scope:
-    """The one that `-Scope` names: 1 is the caller's."""
+    """Return the scope that `-Scope` selects; 1 is the caller's."""
     scope, named = shell.run_frame().scope, text_of(stage.given.get("Scope")).lower()
     for _ in range(int(named[:3]) if named.isdecimal() else 0):
         scope = scope.outer or scope
@@ -142,7 +142,7 @@ def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
 
 
 def _begin_remove(_: Shell, stage: Stage) -> None:
-    _names(stage)  # an unknown argument would otherwise only keep it from running
+    _names(stage)  # report an unknown argument, which would otherwise just skip the cmdlet
 
 
 def _remove_variable(shell: Shell, stage: Stage, _: Any) -> None:
@@ -159,7 +159,7 @@ def _remove_variable(shell: Shell, stage: Stage, _: Any) -> None:
 
 
 def _module(shell: Shell, stage: Stage, _: Any) -> None:
-    """`Get-Module`, `Get-Command`: what is asked for is there, if Windows or the cluster has it."""
+    """Run `Get-Module` or `Get-Command`. Anything that comes with Windows or the cluster is present."""
     from failsim.shells.powershell.library.table import CMDLETS as ALL  # noqa: PLC0415 - it has these
 
     found: list[Any] = []
@@ -174,7 +174,7 @@ def _module(shell: Shell, stage: Stage, _: Any) -> None:
 
 
 _MODULES = ("failoverclusters", "microsoft.powershell.management", "microsoft.powershell.utility")
-"""Modules that a node of a cluster has on which scripts use its cmdlets."""
+"""Modules that are present on any cluster node where scripts use the cluster cmdlets."""
 
 
 _REMOVING = ("Remove-Variable", "Clear-Variable")

@@ -1,4 +1,4 @@
-"""Wildcards in registry paths: `-Path` stands for every key that matches, `-LiteralPath` and a piped key do not.
+"""Wildcards in registry paths. `-Path` is expanded; `-LiteralPath` and piped keys are not.
 
 Sources:  about_Wildcards, about_Path_Syntax.
 """
@@ -20,28 +20,27 @@ _WILDCARD = re.compile(r"[*?\[]")
 
 
 def has_wildcards(path: Any) -> bool:
-    """Whether a path or a name is a pattern."""
     return not isinstance(path, Thing) and _WILDCARD.search(str(path)) is not None
 
 
 def is_pattern(stage: Stage, path: Any, key: KeyPath) -> bool:
-    """Whether a cmdlet expands this path, which names `key`."""
+    """Return whether a cmdlet expands this path, which names `key`."""
     return "LiteralPath" not in stage.given and not isinstance(path, Thing) and has_wildcards(key)
 
 
 def root_of(pattern: KeyPath) -> KeyPath:
-    """The key above the first wildcard."""
+    """Return the key above the first wildcard."""
     return KeyPath(pattern.names[: next(at for at, name in enumerate(pattern.names) if has_wildcards(name))])
 
 
 def query(pattern: KeyPath, *, recurse: bool = False) -> QueryKey:
-    """The query whose answer has every key that may match. `recurse`: and all keys below those."""
+    """Return a query for every key that may match and, with `recurse`, all their subkeys."""
     root = root_of(pattern)
     return QueryKey(Target(physical(root)), recurse=recurse or len(pattern) > len(root) + 1, listing=Listing.CHILDREN)
 
 
 def matches(shell: Shell, pattern: KeyPath) -> tuple[list[protocol.Thing], KeyPath | None]:
-    """The keys that match, from the answer to `query`, and a key in which there may be more; None: there are none."""
+    """Return the matching keys in the query's answer, and a key that may contain more matches (or None)."""
     answer, around, root = shell.answer, shell.surroundings, root_of(pattern)
     assert answer is not None
     if answer.error:

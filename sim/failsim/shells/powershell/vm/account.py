@@ -1,7 +1,7 @@
-"""Closes the account of a PowerShell script: each command that could change something is checked against the evidence.
+"""Final coverage report of a PowerShell script: checks each command that could change something against the evidence.
 
-Holds:    a command is left out of the account only if the interpreter has recorded that it was executed, or has
-          reported it already. It is "not reached" only with a recorded reason. Every other command is unresolved.
+Holds:    a command is omitted only if the interpreter recorded that it ran, or has already reported it. It is "not
+          reached" only with a recorded reason. Every other command is unresolved.
 """
 
 from __future__ import annotations
@@ -29,12 +29,12 @@ _PER_CALL = ("_", "psitem", "args", "input", "matches")
 
 
 def entries(shell: Shell) -> list[Entry]:
-    """The commands of a script that has ended, and of the files it called, that are unresolved or were not reached."""
+    """Return the unresolved and unreached commands of a finished script and of the files that it called."""
     return list(dict.fromkeys(_Closing(shell).entries()))
 
 
 class _Closing:
-    """`changing`: for each text, the points that could change something with the values that the script has set."""
+    """Report builder. `changing`: per source, the points that could change something, given the script's values."""
 
     def __init__(self, shell: Shell) -> None:
         self.shell = shell
@@ -42,7 +42,7 @@ class _Closing:
         self.changing = side_effects.changing_points(shell, [each.source for each in self.all], self._constant)
 
     def _constant(self, name: str) -> Any:
-        """The value of a variable that the script sets only once."""
+        """Return the value of a variable that the script sets only once."""
         plain = plain_name(name)
         count = sum(each.source.inventory.assignments.get(plain, 0) for each in self.all)
         if count > 1 or plain in _PER_CALL:
@@ -65,7 +65,7 @@ class _Closing:
                     yield _entry(evidence, number, (Status.UNRESOLVED, _NO_EVIDENCE))
 
     def _finding(self, evidence: Evidence, number: int) -> Finding | None:
-        """The status of a point that could change something; None if it needs no entry."""
+        """Return the status of a point that could change something, or None if it needs no entry."""
         found = self._status(evidence, number, frozenset())
         point = evidence.source.inventory.points[number]
         if found is not None and point.kind == COMMAND and self._never_ran(side_effects.called_name(point.node)):
@@ -82,7 +82,7 @@ class _Closing:
         return bool(bodies) and not any(bodies)
 
     def _status(self, evidence: Evidence, number: int, seen: frozenset[str]) -> Finding | None:
-        """The status of any point. `seen`: the functions whose callers are being examined."""
+        """Return the status of any point. `seen`: the functions whose callers are being examined."""
         if why := reason_for(number, evidence.missed):
             return Status.UNRESOLVED, why
         if evidence.executed >> number & 1:
@@ -94,13 +94,13 @@ class _Closing:
             return None
         body = evidence.source.inventory.points[number].owner
         if body is None:
-            return None  # an earlier part of a ticket, which has closed its own account
+            return None  # an earlier part of a ticket, which has its own report
         if evidence.executed >> body & 1:
             return Status.UNRESOLVED, _NO_EVIDENCE
         return self._of_body(evidence, body, seen)
 
     def _of_body(self, evidence: Evidence, body: int, seen: frozenset[str]) -> Finding | None:
-        """Why a function or script block never ran: that depends on the commands that use it."""
+        """Explain why a function or script block never ran, based on the commands that use it."""
         point = evidence.source.inventory.points[body]
         assert point.kind == BODY
         if not evidence.executed & 1:
@@ -142,7 +142,7 @@ class _Closing:
 
 
 def _idle_block(evidence: Evidence, number: int) -> int | None:
-    """The script block around a point that became a value and was never run; None if there is none."""
+    """Return the enclosing script block that was created but never run, if any."""
     body = evidence.source.inventory.points[number].owner
     while body is not None and not (evidence.created & ~evidence.executed) >> body & 1:
         body = evidence.source.inventory.points[body].owner

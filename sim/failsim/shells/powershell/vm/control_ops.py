@@ -1,4 +1,4 @@
-"""The steps that say where a script goes on: conditions, loops, calls, errors; and what a pipeline begins with.
+"""VM instructions for control flow: conditions, loops, calls, errors, and starting a pipeline.
 
 Sources:  about_If, about_For, about_Foreach, about_Switch, about_Return, about_Throw, about_Try_Catch_Finally.
 """
@@ -24,7 +24,7 @@ from failsim.shells.reasons import DESCRIBE_INPUT, Reason, needs_edit
 
 
 def _jump(shell: Shell, frame: Run, to: int, why: str = "") -> None:
-    """`why`: the reason for leaving out the steps between; without one they are not accounted for."""
+    """Jump to `to`. The instructions in between are recorded as skipped only if there is a reason (`why`)."""
     if why:
         shell.skip(frame, to, why)
     frame.at = to
@@ -37,7 +37,7 @@ def _unless(shell: Shell, frame: Run, to: int, after: int, doubt: Doubt) -> None
 
 
 def _while(shell: Shell, frame: Run, end: int, doubt: Doubt) -> None:
-    """The condition of a loop. One that could change something is marked in its entry when it has a round."""
+    """Test a loop condition. If the loop could change something, mark its entry on the first iteration."""
     holds, loop = _condition(shell, frame, end, doubt), frame.open[-1]
     had_round = len(loop[4]) > 3
     if holds is False:
@@ -54,7 +54,7 @@ def _never_loops(shell: Shell, body: Doubt) -> None:
 
 
 def _condition(shell: Shell, frame: Run, after: int, doubt: Doubt) -> bool | None:
-    """Whether the condition on the stack holds. None: nobody knows, and the script goes on at `after`."""
+    """Pop and test a condition. If it is unknown, skip to `after` and return None."""
     holds = decided(shell, frame.values.pop())
     if type(holds) is Unknown and only_makes(shell, frame, holds, doubt):
         holds = holds.among[0]
@@ -74,7 +74,7 @@ def _unsupported(shell: Shell, _: Run, what: str, body: Doubt) -> None:
 
 
 def _again(shell: Shell, frame: Run, to: int, until: bool, doubt: Doubt) -> None:
-    """Whether `do` has another round."""
+    """Test whether a `do` loop repeats."""
     holds = decided(shell, frame.values.pop())
     if type(holds) is Unknown:
         leave_out(shell, frame, holds, doubt, None)
@@ -103,7 +103,7 @@ def _unless_given(shell: Shell, frame: Run, name: str, to: int) -> None:
 
 
 def _ask_for(shell: Shell, frame: Run, name: str) -> None:
-    """PowerShell asks whoever starts a script for what it must be given; a function has been refused before."""
+    """Report a missing mandatory script parameter, for which PowerShell would prompt. A function fails earlier."""
     if frame.scope.variables.pop(f"*missing {name.lower()}", False):
         text = f"mandatory parameter -{name} has no value"
         why = Reason(text, f"add '-- -{name} VALUE' to the end of the failsim command", MISSING_INPUT)
@@ -153,7 +153,7 @@ def _well(shell: Shell, _: Run) -> None:
 
 
 def _enumerate(shell: Shell, frame: Run, name: str, entries: bool, body: Doubt) -> None:
-    """A table or a list that is changed while a loop goes over it ends that loop with an error."""
+    """Report a loop that modifies the hashtable or list that it enumerates, which is an error in PowerShell."""
     grows = isinstance(shell.variable(name), values.Table | values.Growing if entries else values.Growing)
     if grows and name.lower() in Survey(shell, frame.scope).of(body).sets:
         why = f"the loop modifies ${name} while enumerating it, which PowerShell does not allow"
@@ -161,7 +161,7 @@ def _enumerate(shell: Shell, frame: Run, name: str, entries: bool, body: Doubt) 
 
 
 def _iterate(shell: Shell, frame: Run, nothing: bool, after: int, doubt: Doubt) -> None:
-    """Begin with what a loop goes over; `nothing`: `$null` is worth a round."""
+    """Start iterating over the value on the stack. `nothing`: `$null` counts as one item."""
     over = frame.values.pop()
     if type(over) is Unknown:
         leave_out(shell, frame, over, doubt, after)
@@ -220,7 +220,7 @@ def _function(_: Shell, frame: Run, name: str, code: Code) -> None:
 
 
 def _command(_: Shell, frame: Run, operator: str, given: tuple[Any, ...], text: str) -> None:
-    """Put the arguments of a command together: (kind, name, value, how it is written)."""
+    """Build an Invocation, with each argument as (kind, name, value, source text)."""
     count = sum(each[0] in ("value", "named") for each in given)
     taken = frame.values[len(frame.values) - count :]
     del frame.values[len(frame.values) - count :]
@@ -294,11 +294,11 @@ def _throw(shell: Shell, frame: Run, again: bool) -> None:
 
 
 _TOLD_APART = ("itemnotfoundexception", "psargumentexception", "unauthorizedaccessexception", "securityexception")
-"""The errors that have their own type here; which others derive from a type, or hold one of it, is not modelled."""
+"""The exception types that are modelled. Inheritance and inner exceptions of other types are not."""
 
 
 def _takes(shell: Shell, statement: str, kinds: tuple[str, ...], record: Thing) -> bool:
-    """Whether a `catch` or a `trap` with these types takes an error."""
+    """Return whether a `catch` or `trap` with these types handles an error."""
     if not kinds or any(members.is_error(record.get("Exception"), kind) for kind in kinds):
         return True
     for kind in kinds:
@@ -333,7 +333,7 @@ def _to_traps(shell: Shell, _: Run, traps: Doubt) -> None:
 
 
 def _trap(shell: Shell, frame: Run, handlers: tuple[tuple[tuple[str, ...], Code], ...], traps: Doubt) -> None:
-    """An error comes to the traps of a list of statements. One for its type goes before one for any error."""
+    """Dispatch an error to a `trap`. A typed trap takes precedence over an untyped one."""
     signal = frame.values.pop()
     ordered = sorted(handlers, key=lambda each: not each[0])
     handler = next((code for kinds, code in ordered if _takes(shell, "trap", kinds, signal[1])), None)
@@ -351,7 +351,7 @@ def _trap(shell: Shell, frame: Run, handlers: tuple[tuple[tuple[str, ...], Code]
 
 
 def _trapped(shell: Shell, frame: Run) -> None:
-    """The end of a trap: the error is shown, unless errors stop the script."""
+    """End a trap: show the error, unless errors stop the script."""
     record = frame.scope.variables["_"]
     if shell.preference() in ("stop", "1"):
         shell.pass_over(
@@ -381,4 +381,4 @@ STEPS: dict[str, Callable[..., None]] = {
     "to traps": _to_traps, "trapped": _trapped,
     "throw again": _throw_again, "go on leaving": _go_on_leaving, "well": _well, "enumerate": _enumerate,
 }  # fmt: skip
-"""What each step of a code does."""
+"""The handler for each opcode."""

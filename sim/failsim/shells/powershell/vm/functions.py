@@ -1,6 +1,6 @@
-"""A function, a block or a script as a command: its arguments, what it refuses, and the objects that come to it.
+"""Calling a function, script block or script as a command: parameter binding and begin/process/end.
 
-Sources:  about_Functions, about_Functions_Advanced_Parameters, about_Scopes; recorded answers of the shell.
+Sources:  about_Functions, about_Functions_Advanced_Parameters, about_Scopes; recorded PowerShell output.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from failsim.shells.powershell.runtime.values import (
 
 
 def begin(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
-    """Give it its arguments, and run its `begin`. Raises Trouble."""
+    """Bind the arguments and run the `begin` block. Raises ScriptError."""
     stage.does, stage.where, stage.waiting = "function", code, (code,)
     outer = shell.run_frame().scope
     same = stage.call.operator == "."
@@ -70,10 +70,7 @@ def _is_called_like_a_method(call: Invocation) -> bool:
 def bind(
     shell: Shell, stage: Stage, code: Code, scope: Scope, *, piped: bool
 ) -> tuple[list[Parameter], list[Parameter]]:
-    """Set the parameters in a scope. Returns those that got a value, and the mandatory ones that have none.
-
-    Raises Trouble.
-    """
+    """Bind parameters in a scope. Return the bound ones and the missing mandatory ones. Raises ScriptError."""
     loose, named = _given_to(shell, stage, code)
     bound = bind_parameters(scope, code, loose, named)
     scope.variables |= {_PREFERENCES[name]: _by_name(value) for name, value in _common(named) if name in _PREFERENCES}
@@ -103,7 +100,7 @@ _PREFERENCES = {
 
 
 def _by_name(action: Any) -> Any:
-    """The name of an action preference that is given by its number or abbreviated."""
+    """Return the full name of an action preference that is given as a number or abbreviated."""
     if type(action) not in (str, int):
         return action
     names, given = KNOWN["System.Management.Automation.ActionPreference"], text_of(action).lower()
@@ -113,12 +110,12 @@ def _by_name(action: Any) -> Any:
 
 
 def _common(named: dict[str, Any]) -> list[tuple[str, Any]]:
-    """The common parameters among those that were given: they have capitals."""
+    """Return the common parameters among the arguments. Only their names contain capitals."""
     return [(name, value) for name, value in named.items() if name != name.lower()]
 
 
 def _given_to(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[str, Any]]:
-    """What stands behind a function's name: by position, and by the names of its parameters. Raises Trouble."""
+    """Split a call's arguments into positional and named ones. Raises ScriptError."""
     loose: list[Any] = []
     named: dict[str, Any] = {}
     rest = list(arguments(shell, stage.call))
@@ -169,13 +166,13 @@ def _parameter_of(code: Any, name: str) -> Any:
 
 
 def take(shell: Shell, stage: Stage, item: Any) -> None:
-    """An object comes to it; NOTHING: it runs by itself. Raises Trouble."""
+    """Process one pipeline object, or run without input if `item` is NOTHING. Raises ScriptError."""
     code, scope = stage.where, stage.scope
     assert code is not None
     assert scope is not None
     bound = []
     if item is not NOTHING:
-        scope.variables |= {**stage.given, "_": item}  # what the object before has set has its default again
+        scope.variables |= {**stage.given, "_": item}  # reset the parameters that the previous object bound
         for parameter in code.parameters:
             names = (parameter.name, *parameter.aliases) if parameter.piped_by_name and isinstance(item, Thing) else ()
             name = next((name for name in names if item.has(name)), None)
@@ -199,7 +196,7 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def finish(shell: Shell, stage: Stage) -> None:
-    """No more objects come."""
+    """Run the `end` block."""
     code, scope = stage.where, stage.scope
     assert code is not None
     assert scope is not None

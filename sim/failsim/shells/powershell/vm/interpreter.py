@@ -1,4 +1,4 @@
-"""The machine that runs a script: one step after the other, until the world is asked for something."""
+"""The interpreter loop: executes instructions until the script sends a request to the simulator."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ from failsim.shells.protocol import Answer, Ask, End, Enter, Note, PassOver
 from failsim.shells.reasons import needs_edit, prefixed, stopped
 
 MOST_STEPS = 400_000
-"""So many steps may a script take without asking for anything."""
+"""The maximum number of instructions between two requests."""
 
 MOST_ASKS = 5_000
-"""So often may it ask."""
+"""The maximum number of requests per script."""
 
 UNKNOWN = {
     "MethodNotFound": "the operation is not supported: {}",
@@ -45,7 +45,7 @@ UNKNOWN = {
     **dict.fromkeys(("VariableIsUndefined", "PropertyNotFoundStrict"), "Set-StrictMode raises an error: {}"),
     "KeyNotWritable": "the registry key was opened as read-only",
 }
-"""Errors that no script means to meet, or meets only here: what it would have done there is not known.
+"""Errors that are unintended or occur only in the simulator, so the command's real effect is unknown.
 
 `{}` is replaced by the error's text.
 """
@@ -62,17 +62,17 @@ _EDITS = re.compile(
     r"\b(?:(?:Set|New|Remove|Rename|Clear)-ItemProperty|sp|reg(?:\.exe)?\s+(?:add|delete|import))\s|\bSetValue\(",
     re.IGNORECASE,
 )
-"""Commands whose errors are events of the history, as stored runs have them. The account decides the result."""
+"""Commands whose errors become history events, as in stored runs. The coverage report decides the result."""
 
 
 def _reason(trouble: Trouble) -> str:
-    """Why a command that raised this error is inconclusive."""
+    """Return why a command that raised this error is inconclusive."""
     why = trouble.why or UNKNOWN.get(trouble.name, "{}").format(trouble.text)
     return needs_edit(why, _FIXES[trouble.name]) if trouble.name in _FIXES else why
 
 
 class Running(Shell):
-    """A script that runs."""
+    """The interpreter for one running script."""
 
     __slots__ = ()
 
@@ -80,7 +80,7 @@ class Running(Shell):
         return side_effects.changing_points(self, [source], lambda _: side_effects.ANYTHING)[0]
 
     def go_on(self, answer: Answer | None) -> Ask:
-        """Run until the script asks for something."""
+        """Run until the script's next request."""
         self.answer, self.wanted = answer, None
         self.asks += 1
         if self.asks > MOST_ASKS and not self.over.accounted:
@@ -110,7 +110,7 @@ class Running(Shell):
         return self._located(self.wanted) if isinstance(self.wanted, Enter | PassOver) else self.wanted
 
     def _located(self, asked: Enter | PassOver) -> Ask:
-        """A command that is entered or passed over, with its location. Either accounts for the cmdlet that acts."""
+        """Add the location to an executed or skipped command. Either accounts for the current cmdlet."""
         self.prove()
         location = asked.location or self.location()
         if isinstance(asked, Enter):
@@ -123,7 +123,7 @@ class Running(Shell):
         return replace(asked, location=location)
 
     def _close(self) -> Ask:
-        """Hand over the account, entry by entry, and then end."""
+        """Return the next entry of the coverage report, or the script's end once all are sent."""
         if not self.over.accounted:
             self.notes += tuple(map(Note, account.entries(self)))
             self.over = replace(self.over, accounted=True)
@@ -133,7 +133,7 @@ class Running(Shell):
         return note
 
     def _give_up(self, why: str) -> None:
-        """The script exceeds a limit of the interpreter, so what it does in the end is not known."""
+        """Stop a script that exceeds an interpreter limit, and report it as unresolved."""
         remedy = "make sure that every loop in the script ends"
         self.notes = (Note(Entry(Status.UNRESOLVED, self.location(), "the script", why, remedy)),)
         self._end(1, why)
@@ -141,13 +141,13 @@ class Running(Shell):
     def _end(
         self, status: int, why: str = "", line: int = 0, script: Run | None = None, origin: Origin | None = None
     ) -> None:
-        """The script is over, perhaps in the middle (`line`): what it would have changed after that is said first."""
+        """End the script. If it stops early (at `line`), first report the next change that it would have made."""
         line = next((self._line_of(frame) for frame in self.frames if type(frame) is Run), line)
         left = skipped.next_change(self, line) if status or why else None
         if left is None and status and script is not None:
             left = skipped.behind(self, script)  # on the same line
         self.abandon_all(why)
-        self.asks = 0  # what is left to be said is asked as well
+        self.asks = 0  # the remaining reports are requests too
         self.over = End(status, why)
         if left is None:
             return
@@ -188,7 +188,7 @@ class Running(Shell):
             pipeline.go_on(self, frame)
 
     def _meet(self, trouble: Trouble) -> None:
-        """An error jumps out; what may only be unknown here, and known to PowerShell, is said before."""
+        """Propagate an error. If it may occur only in the simulator, first report the command as skipped."""
         edit = next(filter(_EDITS.search, self._given_up()), None)
         if trouble.name not in UNKNOWN and edit is None:
             self.leave(("error", self.record(trouble), False))
@@ -198,7 +198,7 @@ class Running(Shell):
         self.frames.append(Then("fail", [trouble.name, trouble.text, trouble.kind], told))
 
     def _given_up(self) -> list[str]:
-        """The commands of the statement that an error ends now."""
+        """Return the commands of the statement that the current error aborts."""
         frame = self.frames[-1] if self.frames else None
         if type(frame) is not Run:
             return [self._typed()]
@@ -206,7 +206,7 @@ class Running(Shell):
         return [self._typed(), *(step[-1] for step in frame.code.steps[frame.at : end] if step[0] == "command")]
 
     def _meet_unclear(self, unknown: Unknown) -> None:
-        """A command is to begin, or the script to jump, by something that is not known."""
+        """Skip a command or jump that depends on an unknown value."""
         why = prefixed("its effect", unknown.why)
         top = len(self.frames) - 1
         self.pass_over(self.line(), self._typed() or self._assignment() or f"line {self.line()}", why)
@@ -214,7 +214,7 @@ class Running(Shell):
             self.abandon(self.frames.pop(top), Cause(why, known=False))
 
     def _assignment(self) -> str:
-        """The assignment to a property or an element that runs now; empty if it is none."""
+        """Return the text of the current assignment to a property or element, or ""."""
         frame = self.frames[-1] if self.frames else None
         if type(frame) is not Run or frame.code.steps[frame.at - 1][0] not in ("set member", "set index"):
             return ""
@@ -232,7 +232,7 @@ class Running(Shell):
         pipeline.take(self, feed.to, item)
 
     def _pipe(self, pipe: Pipe) -> None:
-        """Begin every command, hand the input on, and end them from the first to the last."""
+        """Advance a pipeline: begin every command, feed the input, then end the commands in order."""
         count = len(pipe.stages)
         phase = pipe.phase
         pipe.phase += 1

@@ -1,4 +1,4 @@
-"""What a pipeline does with its commands: find out what each is, give it its arguments, and the objects that come.
+"""Pipeline execution: command lookup, argument binding, and the begin, process and end phases.
 
 Sources:  about_Pipelines, about_CommonParameters.
 """
@@ -21,7 +21,7 @@ from failsim.shells.powershell.vm import functions, startup
 
 
 def begin(shell: Shell, stage: Stage, piped: bool) -> None:
-    """Find out what a command is, and give it its arguments. Raises Trouble."""
+    """Look up a command and bind its arguments. Raises ScriptError."""
     name = stage.call.name
     stage.kept = []
     pipeline_coverage.begin(shell, stage)
@@ -62,7 +62,7 @@ _ACTIONS = ("silentlycontinue", "stop", "continue", "inquire", "ignore")
 
 
 def _action(given: str) -> str:
-    """An `-ErrorAction` by its number or its beginning. Raises Trouble."""
+    """Resolve an `-ErrorAction` that is given as a number or a prefix. Raises ScriptError."""
     meant = [name for number, name in enumerate(_ACTIONS) if name.startswith(given) or given == str(number)]
     if len(meant) != 1:
         raise refused(f"invalid -ErrorAction '{given}'; use a value such as Stop, Continue or SilentlyContinue")
@@ -70,7 +70,7 @@ def _action(given: str) -> str:
 
 
 def _set_variables(shell: Shell, stage: Stage) -> None:
-    """`-ErrorVariable e` collects the errors of a command that is modelled; what its like hold is not known."""
+    """Set up `-ErrorVariable` for a modelled command. `-OutVariable` and similar variables become unknown."""
     for (kind, name, value, _), behind in pairwise([*arguments(shell, stage.call), ("", "", None, None)]):
         common = COMMON.get(name.lower(), "")
         variable = value if kind == "named" else behind[2]
@@ -89,7 +89,7 @@ def _set_variables(shell: Shell, stage: Stage) -> None:
 
 
 def take(shell: Shell, stage: Stage, item: Any) -> None:
-    """An object comes to a command; NOTHING: it is the first one, and runs by itself."""
+    """Pass one object to a command. `item` is NOTHING for a first command, which has no input."""
     stage.took = True
     if stage.does != "function":
         name = text_of(stage.call.name) if stage.does == "program" else stage.does
@@ -112,13 +112,13 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _traced(shell: Shell, stage: Stage, item: Any) -> list[str]:
-    """The arguments and the pipeline input of a command, for the trace."""
+    """Format a command's arguments and pipeline input for the trace."""
     given = [*((name, value) for _, name, value, _ in arguments(shell, stage.call)), ("", item)]
     return [f"{name}={shown(value)}" for name, value in given]
 
 
 def go_on(shell: Shell, then: Then) -> None:
-    """The frames above are over, or the world has answered."""
+    """Run a continuation, after the frames above it have finished or the simulator has answered."""
     count = len(shell.frames)
     try:
         _THEN[then.name](shell, *then.given)
@@ -153,7 +153,7 @@ _TAKES_ANYTHING = frozenset(
         *("New-Object", "Add-Member", "Out-Null", *QUIET, *LOOKING, *files.FINISH, "ConvertTo-Json"),
     ]
 )
-"""What runs whatever it is given."""
+"""Commands that run even if their arguments or input are unknown."""
 
 
 _ONLY_TELL = (
@@ -165,7 +165,7 @@ _ONLY_TELL = (
     "Stop-Computer",
     "Stop-Cluster",
 )
-"""With `-WhatIf` these do not even look."""
+"""Cmdlets that do nothing with `-WhatIf`, not even a query."""
 
 
 def _take(shell: Shell, stage: Stage, item: Any) -> None:
@@ -178,7 +178,7 @@ def _take(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def finish(shell: Shell, stage: Stage) -> None:
-    """No more objects come."""
+    """Run a command's end phase."""
     pipeline_coverage.finish(shell, stage)
     if stage.full:
         return

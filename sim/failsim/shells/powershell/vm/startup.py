@@ -1,4 +1,4 @@
-"""Starts a script with what the user supplies: its arguments, its environment, and a call of one of its functions."""
+"""Script startup: applies the user's arguments, environment variables and `--call`."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from failsim.syntax.errors import SyntaxProblem
 from failsim.syntax.powershell.parser import read
 
 CALL = "--call"
-"""The file name in the locations of that text."""
+"""The file name shown in locations within the `--call` text."""
 
 _NAME = re.compile(r"-([A-Za-z_]\w*)(?::(.*))?", re.DOTALL)
 _LOADERS = frozenset(["import-module", "ipmo", "invoke-expression", "iex"])
@@ -30,7 +30,7 @@ _CONSTANTS = {"$true": True, "$false": False, "$null": None}
 
 
 def launch(shell: Shell) -> None:
-    """Prepare a script that has not begun. Raises SyntaxProblem for arguments or a call that it cannot take."""
+    """Prepare a script to run. Raises ParseError for invalid arguments or an invalid `--call`."""
     inputs, code = shell.surroundings.inputs, shell.code
     shell.processes[None].environment.update(inputs.environment)
     if inputs.call:
@@ -50,7 +50,7 @@ def launch(shell: Shell) -> None:
 
 
 def _may_load_functions(source: Compiler) -> bool:
-    """Whether a script can get functions that its own text does not define."""
+    """Return whether a script can load functions from outside its own text."""
     dots = any(point.kind == COMMAND and point.node[2] == "." for point in source.inventory.points)
     return dots or not _LOADERS.isdisjoint(source.inventory.uses)
 
@@ -74,7 +74,7 @@ def _bind(shell: Shell, code: Code, words: Sequence[str]) -> None:
 
 
 def _arguments(code: Code, words: Sequence[str]) -> Iterator[Argument]:
-    """Words of a command line, as PowerShell takes them at its prompt: `-Port 8080 -Nodes A,B -Force:$false`."""
+    """Parse command-line words as the PowerShell prompt does: `-Port 8080 -Nodes A,B -Force:$false`."""
     texts = {each.name.lower() for each in code.parameters if each.kind.lower() == "string"}
     before = ""
     for word in words:
@@ -98,14 +98,14 @@ def _value(word: str) -> Any:
 
 
 def _validate(shell: Shell, names: tuple[str, ...]) -> None:
-    """Apply the script's `[Validate...]` attributes to its arguments. Raises Trouble."""
+    """Apply the script's `[Validate...]` attributes to its arguments. Raises ScriptError."""
     for parameter in shell.code.parameters:
         if parameter.name in names:
             validate(shell, parameter, shell.root.variables[parameter.name.lower()], 1)
 
 
 def _call(shell: Shell, code: Code) -> None:
-    """Run the text of `--call`, after the script itself. Raises Trouble if it names none of the script's functions."""
+    """Run the `--call` text after the script. Raises ScriptError if it names none of the script's functions."""
     shell.call(code, shell.root, shell.result)
     if not any(shell.root.function(name) for name in code.whole.source.inventory.uses):
         raise refused(_no_function(shell.code.whole.source))

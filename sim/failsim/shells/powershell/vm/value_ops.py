@@ -1,4 +1,4 @@
-"""The steps that make values: of variables, texts, operators, members and methods.
+"""VM instructions that compute values: variables, strings, operators, members and methods.
 
 Sources:  about_Operators, about_Logical_Operators, about_Properties, about_Hash_Tables.
 """
@@ -58,7 +58,7 @@ def _get(shell: Shell, frame: Run, name: str) -> None:
 
 
 def _get_own(shell: Shell, frame: Run, name: str) -> None:
-    """`$n += 1` in a function begins with nothing, whatever its caller has; not so in a block within it (recorded)."""
+    """Read a variable for `$n += 1`. A function ignores its caller's value; a block in it does not (recorded)."""
     first = next(each for each in shell.frames if type(each) is Run and each.scope is frame.scope)
     if first is frame and frame.scope.outer is not None and not is_the_shells(name.lower()):
         frame.values.append(frame.scope.variables.get(name.lower()))
@@ -83,7 +83,7 @@ def _set(shell: Shell, frame: Run, name: str, kind: str | None) -> None:
 
 
 def _attribute(_: Shell, frame: Run, name: str, attribute: str) -> None:
-    """`[ValidateRange(1, 9)]$name = ...` holds for later assignments too."""
+    """Store an attribute such as `[ValidateRange(1, 9)]$name`, which also applies to later assignments."""
     frame.scope.variables[f"*validate {plain_name(name)}"] = (attribute,)
 
 
@@ -157,7 +157,7 @@ def _unary(_: Shell, frame: Run, operator: str) -> None:
 
 
 def matches(frame: Run, text: Any, pattern: Any, cased: bool) -> bool:
-    """Whether a pattern matches; then `$Matches` has its groups, of which those without a name are counted."""
+    """Match a pattern, and on success set `$Matches`. Only unnamed groups are numbered."""
     found = operators.matched(text, pattern, cased)
     if found is not None:
         counted = [found[at] for at in range(found.re.groups + 1) if at not in found.re.groupindex.values()]
@@ -191,7 +191,7 @@ def _truth(_: Shell, frame: Run) -> None:
 
 
 def decided(shell: Shell, value: Any) -> Any:
-    """Whether a condition holds with this value; Unknown: who knows."""
+    """Return the truth value of a condition, or Unknown."""
     value = plain(value)
     try:
         if type(value) is Unknown and value.among:
@@ -202,7 +202,7 @@ def decided(shell: Shell, value: Any) -> Any:
 
 
 def _short(shell: Shell, frame: Run, holds: bool, end: int) -> None:
-    """The left side of `-and` or `-or`; it stays where it does not decide."""
+    """Short-circuit `-and` or `-or`. The left operand stays on the stack if it does not decide the result."""
     frame.values[-1] = decided(shell, frame.values[-1])
     if frame.values[-1] is holds:
         shell.skip(frame, end, f"the left side of -and or -or on {shell.location()} already decides the condition")
@@ -213,12 +213,12 @@ def _short(shell: Shell, frame: Run, holds: bool, end: int) -> None:
 def _both(shell: Shell, frame: Run, holds: bool) -> None:
     right, left = decided(shell, frame.values.pop()), frame.values.pop()
     if type(left) is Unknown and type(right) is Unknown:
-        left = Unknown(left.why)  # what each can be is not what both can be
+        left = Unknown(left.why)  # the candidates of one operand do not describe the combination
     frame.values.append(left if type(left) is Unknown and right is not holds else right)
 
 
 def _choose(shell: Shell, frame: Run, other: int, end: int) -> None:
-    """`CONDITION ? YES : NO`."""
+    """Evaluate the condition of `CONDITION ? YES : NO`."""
     holds = decided(shell, frame.values.pop())
     if type(holds) is Unknown:
         shell.miss(frame, end, prefixed("whether it runs", holds.why))
@@ -309,14 +309,14 @@ STEPS: dict[str, Callable[..., None]] = {
     "choose": _choose, "unless null": _unless_null, "block": _block, "member": _member, "method": _method,
     "index": _index, "get own": _get_own, "reference": _reference, "attribute": _attribute,
 }  # fmt: skip
-"""What each of them does."""
+"""The handler for each opcode."""
 
 COMPUTES = {"text": 0, "array": 0, "unary": 1, "binary": 2, "cast": 1, "truth": 1, "member": 2, "index": 2}
-"""The steps that make a value, and of how many; 0: the step says it."""
+"""The operand count of each opcode that computes a value; 0 means that the instruction contains the count."""
 
 
 def compute(shell: Shell, frame: Run, step: tuple[Any, ...]) -> None:
-    """A step that makes one value of several: not known, where one of those is not."""
+    """Execute an instruction that computes a value, propagating unknown operands to the result."""
     name, *more = step
     count = COMPUTES[name] or more[0]
     depth = len(frame.values) - count
@@ -343,7 +343,7 @@ def compute(shell: Shell, frame: Run, step: tuple[Any, ...]) -> None:
 
 
 def _in_each_case(shell: Shell, frame: Run, step: tuple[Any, ...], given: list[Any], unknown: Unknown) -> Any:
-    """What a step makes of something that can be one of a few: known, where it is always the same."""
+    """Execute an instruction for each candidate of an Unknown. The result is known if all cases agree."""
     place = next(at for at, value in enumerate(given) if value is unknown)
     depth, running, made = len(frame.values) - len(given), len(shell.frames), []
     for case in unknown.among:
@@ -360,7 +360,7 @@ def _in_each_case(shell: Shell, frame: Run, step: tuple[Any, ...], given: list[A
 
 
 def one_of(shell: Shell, made: list[Any], unknown: Unknown) -> Any:
-    """One of these, and nobody knows which, where they differ."""
+    """Return the common value of `made`, or an Unknown with them as candidates if they differ."""
     if any(type(each) is Unknown for each in made):
         return Unknown(unknown.why)
     plain_ones = all(each is None or isinstance(each, str | int | float) for each in made)
