@@ -1,1 +1,1 @@
-"""The interpreter of effects that every driver shares: it performs what engine and cluster ask, on some ground."""
+"""The effect interpreter: runs the checkpoint engine and the cluster model on a simulated or live backend."""

@@ -1,7 +1,7 @@
-"""The interpreter of effects: every subject's table of what it performs, in one.
+"""The effect interpreter: merges the handler tables of all modules.
 
-Each table says, by type, what an effect does and is answered at once, what it is answered when it comes due after it
-took time, and what follows from what the loop of operations meets. No type stands in two tables.
+PERFORMERS handle an effect when it is yielded, LANDINGS answer a pending effect when it is due, and NOTICES listen to
+the event loop. No two modules handle the same type.
 """
 
 from __future__ import annotations

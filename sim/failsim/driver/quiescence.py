@@ -1,8 +1,7 @@
-"""When a cluster has come to rest: nothing is under way any more that would move anything in it.
+"""Quiescence detection: whether anything in progress can still change the cluster.
 
-What only waits to be woken is at rest, and so is a beat that would find all well. Timers that go on for ever, or for
-days, change nothing by themselves: a failure that lapses, a registry that is written to its own disk, a save that is
-tried again in vain.
+Parked effects and beats that would find nothing wrong do not count. Nor do endless or very long timers that change
+nothing by themselves: the expiry of a failure count, a registry flush, or the retry of a save that cannot succeed.
 """
 
 from __future__ import annotations
@@ -20,19 +19,19 @@ from failsim.registry import physical
 
 
 def at_rest(world: World) -> bool:
-    """Whether everything that somebody would wait for is over. Steps that have not begun do not count."""
+    """Return whether all activity has finished. Steps that have not started do not count."""
     return not world.clock.ready and not any(_moves(world, flight) for flight in world.clock.flights)
 
 
 def _moves(world: World, flight: Flight) -> bool:
-    """Whether something would happen in the cluster once this is over."""
+    """Return whether completing this effect would change the cluster."""
     if not flight.on_disk and (flight.parked or not flight.matters):
         return False
     match flight.running.operation:
         case LetFailureLapse() | LetFailoverLapse() | Flush():
             return False
         case HearNode():
-            return not world.cluster.losses  # else one or the other is missed for ever
+            return not world.cluster.losses  # on a lossy network, heartbeats are missed forever
         case WatchWitness() if isinstance(flight.effect, effects.Sleep):
             return world.cluster.witness_there
         case _:

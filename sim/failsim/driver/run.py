@@ -1,4 +1,4 @@
-"""One run of a scenario: from the cluster as it has formed to the end of the history."""
+"""One run of a scenario, from the newly formed cluster to the end of the history."""
 
 from __future__ import annotations
 
@@ -30,32 +30,31 @@ from failsim.scenario.model import After, App, At, Do, Fault, Scenario, Script, 
 from failsim.shells.protocol import Pause
 
 QUIET = 60_000_000
-"""Without `until` a run ends this long after its last step has completed, microseconds, and not before it is at rest.
-"""
+"""Microseconds that a run without `until` continues after its last step. It also waits for quiescence."""
 
 PATIENCE = 3_600_000_000
-"""How long a run without `until` goes on for what does not come to an end, microseconds."""
+"""Microseconds that a run without `until` waits for activity that does not finish."""
 
 EVER = 1 << 50
-"""Later than any run ends, microseconds."""
+"""A time after the end of any run, in microseconds."""
 
 
 class RunError(ValueError):
-    """The scenario asks for what this version cannot run; one line for the user."""
+    """The scenario needs something that this version cannot run. The message is one line for the user."""
 
 
 def source_of(scenario: Scenario, seed: int | None) -> Source:
-    """What decides a run: the choices that the scenario pins, and for the others the seed, or the quiet option."""
+    """Return a source that uses the scenario's pinned choices, then the seed if given, else the defaults."""
     others = quiet if seed is None else Seeded(seed)
     return Pinned(scenario.choices, others) if scenario.choices else others
 
 
 class Run:
-    """A run in progress: a world, and where it ends. `step` until it says False, then `finish`.
+    """A run in progress: a world and its end time. Call `step` until it returns False, then `finish`.
 
-    `source` decides every choice, by default the seed does; the history tells the seed. An explorer brings `Choices`
-    of its own. `ledger`: what the recorder keeps; one that judges spares whoever asks a second reading. `drawn_until`:
-    the latest fault of `may:` that a source is asked for; any that strikes before the run ends can be pinned.
+    `source` decides all choices (default: the seed, which the history records). The model checker passes a `Choices`.
+    `ledger`: the recorder's ledger; one that also judges saves a second pass over the history.
+    `drawn_until`: the latest time a source can draw for a `may:` fault. Any time before the run ends can be pinned.
     """
 
     def __init__(
@@ -94,7 +93,6 @@ class Run:
         self.world.clock.drain()
 
     def copy(self) -> Run:
-        """The same run at the same point, independent from here on."""
         other = Run.__new__(Run)
         other.scenario, other.until, other._own, other._ends = self.scenario, self.until, self._own, self._ends
         other._latest, other._next = self._latest, self._next
@@ -103,7 +101,7 @@ class Run:
         return other
 
     def step(self) -> bool:
-        """Let the next thing happen; False where nothing does any more before the end."""
+        """Process the next due effect. Return False if there is none before the end of the run."""
         if self.world.step(self.ends_at()):
             return True
         if self.until is not None:
@@ -117,12 +115,12 @@ class Run:
         return self.world.step(self.ends_at())
 
     def _busy_scripts(self) -> list[Playing]:
-        """The scripts that sleep or are between two commands."""
+        """Return the scripts that are sleeping or between two commands."""
         operations = (flight.running.operation for flight in self.world.clock.flights if not flight.parked)
         return [self.world.scripts[each.index] for each in operations if isinstance(each, RunScript)]
 
     def _postpone_end(self, busy: list[Playing]) -> bool:
-        """Give scripts more time. False: they were in the same state when time ran out before, so they poll in vain."""
+        """Give scripts more time. Return False if they were in this state at an earlier timeout (endless poll)."""
         state = tuple(each.machine.key() for each in busy)
         if state in self._postponed or self._ends is None:
             return False
@@ -132,11 +130,11 @@ class Run:
         return True
 
     def finish(self) -> tuple[AnyEvent, ...]:
-        """Run to the end; the whole history."""
+        """Run to the end and return the whole history."""
         return tuple(self.stream())
 
     def stream(self) -> Iterator[AnyEvent]:
-        """Run to the end; the history as it comes, which is kept nowhere. No copy can be made from here on."""
+        """Run to the end, yielding events without storing them. The run can no longer be copied."""
         world = self.world
         world.go_on_alone()
         while self.step():
@@ -144,7 +142,7 @@ class Run:
         yield from self.end()
 
     def end(self) -> list[AnyEvent]:
-        """`step` has said False: the events that nobody has taken, and the last."""
+        """Return the remaining events, including `End`. Call this after `step` has returned False."""
         world, end = self.world, self.ends_at()
         left = (index for index in range(self._own) if index not in world.done)
         unfinished = tuple(_named(self.scenario, index, world.scripts.get(index)) for index in left)
@@ -153,7 +151,7 @@ class Run:
         return world.recorder.take()
 
     def ends_at(self) -> int:
-        """When the run ends, as far as that is known by now."""
+        """Return the end time of the run, as far as it is known now."""
         if self.until is not None:
             return self.until
         if self.overtime and at_rest(self.world):
@@ -164,7 +162,7 @@ class Run:
 
     @property
     def missed(self) -> tuple[str, ...]:
-        """The faults of `may:` that have not struck yet, by the names of their times."""
+        """The choice names for the times of the `may:` faults that have not been injected yet."""
         waiting = (flight.effect.index - self._own for flight in self.world.clock.flights.under(TakeUp))
         return tuple(self._struck[index] for index in sorted(waiting) if index >= 0)
 
@@ -177,9 +175,9 @@ class Run:
 
 
 def _form(world: World) -> None:
-    """The cluster has formed: its checkpoints are saved, its nodes and what is online are looked after.
+    """Set up the newly formed cluster: save its checkpoints, and start heartbeats, watches and polls.
 
-    Assumed:  the checkpoint of a resource that is offline holds what stands on its owner.
+    Assumed:  the checkpoint of an offline resource equals the key on its owner node.
     """
     plan = world.plan
     database_disk.begin(world)
@@ -200,7 +198,7 @@ def _form(world: World) -> None:
 
 
 def _with_bases(plan: ClusterPlan, registries: dict[str, KeyTree]) -> dict[str, KeyTree]:
-    """What each node knows to have restored or saved last: what stood there when the cluster was set up."""
+    """Add each node's merge bases (its record of the last restore or save), taken from its initial registry."""
     if plan.policy is Policy.OVERWRITE:
         return registries
     found = {}
@@ -217,7 +215,7 @@ def _with_bases(plan: ClusterPlan, registries: dict[str, KeyTree]) -> dict[str, 
 
 
 def begin(scenario: Scenario, plan: ClusterPlan, seed: int | None) -> events.Begin:
-    """The first event: the cluster as it stands when time starts."""
+    """Return the first event, which describes the initial cluster."""
     cluster = state.at_start(plan)
     timing: dict[str, float | tuple[float, float]] = {}
     for name, span in plan.timing.spans.items():
@@ -262,10 +260,7 @@ def begin(scenario: Scenario, plan: ClusterPlan, seed: int | None) -> events.Beg
 
 
 def _struck(scenario: Scenario, choices: Choices, until: int, drawn_until: Callable[[], int] | None) -> dict[str, Step]:
-    """What happens of `may:` in this run, if it goes on until then, by the names of their times.
-
-    None in an unseeded run.
-    """
+    """Choose the `may:` faults that occur up to `until`, keyed by the choice name of their time. Empty if unseeded."""
     struck = {}
     for number, may in enumerate(scenario.may, 1):
         strikes = [choices.pick(f"may/{number}", 2) for _ in range(may.at_most)]
@@ -277,7 +272,7 @@ def _struck(scenario: Scenario, choices: Choices, until: int, drawn_until: Calla
 
 
 def _latest(step: Step) -> int:
-    """How late a step may be, with the pauses between the lines of its script."""
+    """Return the longest delay of a step, including the pauses between the lines of its script."""
     when = step.when.time if isinstance(step.when, At) else step.when.delay
     pauses = _most(step.act.pace) * len(step.act.text.splitlines()) if isinstance(step.act, Script) else 0
     return _most(when) + pauses
@@ -288,7 +283,7 @@ def _most(span: Span) -> int:
 
 
 def _named(scenario: Scenario, index: int, playing: Playing | None) -> str:
-    """A step as a failure names it, with the line to which its script has come."""
+    """Describe a step for a failure message, including the line that its script has reached."""
     act = scenario.steps[index].act
     match act:
         case Do(commands=commands) | App(commands=commands):

@@ -1,7 +1,7 @@
-"""The audit at the end of a run: the history must account for all there is, or the run is wrong.
+"""End-of-run audit: check that the history explains the final state.
 
-Holds:   what the ledger knows by events alone is what stands in every registry, in the newest image of every
-         checkpoint, in every copy of the cluster database, and in what the quorum disk has of that.
+Holds:    the state that the ledger derives from events alone equals every registry, the newest image of every
+          checkpoint, every copy of the cluster database, and the database on the quorum disk.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from failsim.driver.handlers import nodes
 
 
 def settle(world: World) -> None:
-    """The run is over: the history must account for all there is, a node that was found gone just now included."""
+    """Run `check_ledger`, first processing the crash of any node that it finds dead."""
     while True:
         try:
             check_ledger(world)
@@ -24,7 +24,7 @@ def settle(world: World) -> None:
 
 
 def check_ledger(world: World) -> None:
-    """The history must account for every registry: what the ledger holds by events alone is what is there."""
+    """Assert that the state derived from the events equals the actual state."""
     for node, machine in world.machines.items():
         assert world.recorder.ledger.nodes[node].tree == machine.registry.root.without_key(HIVE), (
             f"the history does not explain the registry of {node}"

@@ -1,12 +1,11 @@
-"""Beats: heartbeats, polls and renewals, which come at regular intervals and matter only once something is wrong.
+"""Lazy simulation of beats: periodic heartbeats, polls and renewals, which matter only once something is wrong.
 
-Quiet:    nobody notices a beat that finds all well, so it is not simulated: the next one that matters is computed when
-          something goes wrong, and forgotten when it is mended in time. A quiet year costs nothing. Those that only
-          count how many there were (`Condition.only_count`) pass together; how many did is reckoned when it matters.
-Naive:    every beat is simulated one by one. Both give the same history, to the byte.
-Rule:     a beat comes first in its instant: what happens at that very instant is found by the next one.
-
-Units: microseconds of simulated time.
+Default:  a beat that would find nothing wrong is skipped. The next relevant beat is scheduled when something breaks and
+          cancelled if that is repaired in time, so idle time costs nothing. Beats that only increment a counter
+          (`Condition.only_count`) are batched, and counted when the count is needed.
+Naive:    every beat is simulated. Both modes produce byte-identical histories.
+Rule:     a beat runs first in its instant, so a change at the same instant is detected by the next beat.
+Units:    microseconds of simulated time.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from failsim.driver.core.flights import Flight
 from failsim.driver.core.ground import Clock
 
 FIRST = -(2**40)
-"""The order of beats among what comes due at one instant lies below that of everything else."""
+"""Base of the tie-break order of beats, low enough that they precede everything else due at the same instant."""
 
 
 class Series(Struct, frozen=True):
@@ -29,12 +28,11 @@ class Series(Struct, frozen=True):
     rank: int
 
     def next_after(self, now: int) -> int:
-        """The first beat after that instant."""
         return now + self.interval - (now - self.since) % self.interval
 
 
 class Beats:
-    """All the series of a run, by timer and subject, and the flights on its clock that wait for one of their beats."""
+    """All beat series of a run, keyed by timer and subject. Schedules the effects that wait for a beat."""
 
     __slots__ = ("_clock", "_ranked", "_series", "naive")
 
@@ -45,13 +43,12 @@ class Beats:
         self.naive = naive
 
     def copy(self, clock: Clock) -> Beats:
-        """The same series on the copy of the clock."""
         other = Beats(clock, naive=self.naive)
         other._series, other._ranked = dict(self._series), self._ranked
         return other
 
     def begin(self, name: tuple[str, str], interval: int) -> None:
-        """From now on the beats of this name come at that interval."""
+        """Start or restart the named series now."""
         self._ranked += 1
         self._series[name] = Series(self._clock.now, interval, FIRST + self._ranked)
         for flight in self._clock.flights.under(name):
@@ -59,11 +56,11 @@ class Beats:
                 self._await_next(flight, flight.counting)
 
     def next_of(self, name: tuple[str, str]) -> int:
-        """When the next beat of this name comes."""
+        """Return the time of the next beat of the named series."""
         return self._series[name].next_after(self._clock.now)
 
     def launch(self, flight: Flight, cluster: Cluster) -> None:
-        """Let a flight wait for the beat that finds its condition to hold; `matters` says whether it does now."""
+        """Make an effect wait for a beat at which its condition holds. `flight.matters` says if it holds now."""
         assert flight.condition is not None
         flight.parked = True
         self._clock.launch(flight)
@@ -71,7 +68,7 @@ class Beats:
             self._await_next(flight, flight.condition.only_count(cluster))
 
     def passed(self, flight: Flight, before: Cluster, cluster: Cluster) -> int:
-        """How many of the beats that pass together have passed, where those to come will count otherwise."""
+        """Return the number of batched beats that have elapsed, or 0 if the change does not affect the counting."""
         assert flight.condition is not None
         counts, only_count = flight.condition.counts, flight.condition.only_count
         if flight.parked or not flight.counting:
@@ -81,7 +78,7 @@ class Beats:
         return self.passed_by_now(flight)
 
     def passed_by_now(self, flight: Flight) -> int:
-        """How many beats of those that pass together have passed."""
+        """Return the number of batched beats that have elapsed."""
         assert flight.series is not None
         if flight.parked:
             return 0
@@ -91,7 +88,7 @@ class Beats:
         return number
 
     def find(self, flight: Flight, cluster: Cluster, because: tuple[int, ...]) -> None:
-        """The cluster is this from now on, for a wait of which no beat has passed that counted."""
+        """Reschedule a wait after the cluster has changed. None of its counted beats may have elapsed."""
         assert flight.condition is not None
         holds = flight.condition.holds(cluster)
         if holds and not flight.matters and because:
@@ -108,7 +105,7 @@ class Beats:
             self._clock.reschedule(flight, None, 0)
 
     def _await_next(self, flight: Flight, counting: int) -> None:
-        """Let the next beat come, or pass with so many after it."""
+        """Schedule the effect for the next beat, after skipping a batch of `counting` beats."""
         assert flight.series is not None
         series = self._series[flight.series]
         flight.again = series.interval if self.naive else None

@@ -1,12 +1,12 @@
-"""Where everything that could go either way is decided, each choice under a name of its own.
+"""Named choice points: the only source of nondeterminism in a run.
 
-A name is site, subject and how many-th (`checkpoint_save/Spooler/00000001/3`), so that a choice added elsewhere
-moves no other. A choice is a number within bounds, the quiet one first: which of some alternatives (from 0), or a
-length of time in microseconds. A `Source` decides: the quiet one takes the first everywhere, a seeded one a function
-of seed and name, a pinned one what a map says; an explorer or Hypothesis brings its own.
+A name consists of site, subject and occurrence (`checkpoint_save/Spooler/00000001/3`), so adding a choice does not
+shift any other. A value is a bounded integer, by default the lowest: the index of an alternative, or a duration in
+microseconds. A `ChoiceSource` picks it: the default, a hash of seed and name, or an entry in a map. The model checker
+and Hypothesis supply their own sources.
 
-Holds:   `taken`, what was not the first, repeats the run: `Pinned(taken)`, also after the model has changed, as far as
-         the same choices are still there; `departure` names the first that is not.
+Holds:    `PinnedSource(taken)` replays a run, even after the model has changed, as long as the same choices exist.
+          `Choices.departure` reports the first that does not.
 """
 
 from __future__ import annotations
@@ -18,16 +18,16 @@ from typing import Any
 from failsim.scenario.times import format_time
 
 Source = Callable[[str, int, int], int]
-"""Decides a choice: (its name, the lowest number, the highest) -> a number; the lowest is the quiet one."""
+"""A function (name, low, high) -> value that decides a choice. `low` is the default."""
 
 
 def quiet(name: str, low: int, high: int) -> int:
-    """The first option, everywhere: an unseeded run."""
+    """Pick the first option, as an unseeded run does."""
     return low
 
 
 class Seeded:
-    """A function of seed and name, uniform over the options."""
+    """A source that picks uniformly, by hashing the seed and the name."""
 
     __slots__ = ("seed",)
 
@@ -40,7 +40,7 @@ class Seeded:
 
 
 class Pinned:
-    """What a map of names says, and for names that are not in it what another source does."""
+    """A source that looks names up in a map, and falls back to another source."""
 
     __slots__ = ("choices", "others")
 
@@ -54,7 +54,7 @@ class Pinned:
 
 
 class Choices:
-    """The choices of one run. `taken` is what was not the first option, in order: enough to repeat the run."""
+    """The choices of one run. `taken` lists the non-default ones in order, which is enough to replay the run."""
 
     __slots__ = ("_counts", "refused", "source", "taken")
 
@@ -65,34 +65,31 @@ class Choices:
         self._counts: dict[str, int] = {}
 
     def copy(self) -> Choices:
-        """The same source at the same point, independent from here on."""
+        """Return an independent copy that shares the source."""
         other = Choices(self.source)
         other.taken, other.refused, other._counts = dict(self.taken), dict(self.refused), dict(self._counts)
         return other
 
     def pick(self, subject: str, options: int) -> int:
-        """One of `options` alternatives, as its number from 0; only then does the name count one more."""
+        """Return an index below `options`. A single option does not count as an occurrence of the choice."""
         assert options > 0, f"no option for {subject}"
         return 0 if options == 1 else self._choose(subject, 0, options - 1, str)
 
     def first(self, subject: str, tied: Sequence[Any], world: Any) -> int:
-        """Which of what comes due in the world at one instant is first, as its number."""
+        """Return the index of the effect that runs first among those due at the same instant."""
         return self.pick(subject, len(tied))
 
     def without_vote(self, nodes: Sequence[str], cluster: Any, world: Any) -> int:
-        """Which of the nodes has no vote from now on, when the world's cluster is this one, as its number."""
+        """Return the index of the node that loses its vote when the cluster changes to `cluster`."""
         return self.pick("no-vote", len(nodes))
 
     def between(self, subject: str, low: int, high: int, drawn: int | None = None) -> int:
-        """A number in [low, high], both included; the low end is the quiet one.
-
-        The source is asked for one up to `drawn`, if that is lower.
-        """
+        """Return a number in [low, high], by default `low`. `drawn` lowers the bound passed to the source."""
         assert low <= high, f"{subject}: {low} > {high}"
         return low if low == high else self._choose(subject, low, high, format_time, drawn)
 
     def departure(self, pinned: Mapping[str, int]) -> str | None:
-        """The first of these choices that this run, now over, did not offer; None where it offered all of them."""
+        """Describe the first pinned choice that this finished run did not offer, or return None."""
         for name in pinned:
             if name in self.refused:
                 return f"choice '{name}' was {self.refused[name]}"

@@ -1,9 +1,6 @@
-r"""The copies of the cluster database, as state: each node's own, what is agreed on, and the update that is under way.
+"""State of the cluster database: each node's copy, the agreed contents and the update in progress.
 
-`failsim.driver.handlers.updates` and `failsim.driver.handlers.joining` change them. `root` is what the members have agreed on:
-HKEY_LOCAL_MACHINE with nothing but the database below it, every acknowledged update in it and no local edit. `disk` is
-what the quorum disk would give whoever forms a cluster, None where it gives nothing. `known` holds every resource that
-the cluster ever had.
+`handlers.updates` and `handlers.joining` change this state.
 """
 
 from __future__ import annotations
@@ -25,7 +22,7 @@ from failsim.registry import EMPTY, KeyPath, KeyTree, Registry, Value
 
 
 class Purpose(Struct, frozen=True):
-    """What an update is for: the writes of a command, what they change of the setup, or an entry in a list."""
+    """The reason for a global update: a command's writes, a reconfiguration, or a checkpoint list entry."""
 
     command: int = 0
     edits: tuple[Edit, ...] = ()
@@ -35,7 +32,7 @@ class Purpose(Struct, frozen=True):
 
 
 class Underway(Struct, frozen=True):
-    """The update that holds the lock; `before`: the copies of the nodes that have applied it, as they were."""
+    """The update that holds the lock. `before` has the previous copy of each node that has applied it."""
 
     ticket: int
     sender: str
@@ -45,16 +42,16 @@ class Underway(Struct, frozen=True):
 
     @property
     def has(self) -> frozenset[str]:
-        """The nodes whose copies have it."""
+        """The nodes that have applied the update."""
         return frozenset(node for node, _ in self.before)
 
     def forgotten_by(self, node: str) -> Underway:
-        """The same, the node's copy as it was before."""
+        """Return this update as if `node` had not applied it."""
         return replace(self, before=tuple(each for each in self.before if each[0] != node))
 
 
 class AwaitUpdate(Struct, frozen=True):
-    """Answered when the update of this ticket, sent by the command of event `typed`, is over: was it acknowledged?"""
+    """Effect: wait for the update with ticket `command`, sent by event `typed`. Returns True if acknowledged."""
 
     command: int
     typed: int
@@ -62,16 +59,19 @@ class AwaitUpdate(Struct, frozen=True):
 
 
 class AwaitListing(Struct, frozen=True):
-    """Answered when the update of this ticket, which changes a list of checkpoints, is over: None, or why not."""
+    """Effect: wait for the checkpoint list update with ticket `command`. Returns an error or None."""
 
     command: int
     effect: EnterList | LeaveList
 
 
 class Databases:
-    """Every copy there is. `purposes`: of the updates that were sent, by ticket; `caused`: the events of some.
+    """All copies of the cluster database.
 
-    `owed`: why a checkpoint is due as soon as no update is under way.
+    `root`: the agreed contents, as HKEY_LOCAL_MACHINE with only the database: all acknowledged updates, no local edits.
+    `disk`: what a node that forms a cluster would read from the quorum disk, or None.
+    `known`: every resource the cluster has ever had. `purposes`, `caused`: each update's purpose and event, by ticket.
+    `owed`: the trigger of a checkpoint that is deferred until no update is in progress.
     """
 
     __slots__ = (
@@ -102,7 +102,6 @@ class Databases:
         self.owed: str | None = None
 
     def copy(self) -> Databases:
-        """Independent copies of the same."""
         other = Databases.__new__(Databases)
         other.setup, other.root, other.disk = self.setup, self.root, self.disk
         other.copies, other.locker, other.known = dict(self.copies), self.locker, dict(self.known)
@@ -111,18 +110,18 @@ class Databases:
         return other
 
     def sent(self, purpose: Purpose) -> int:
-        """The ticket of an update for this purpose."""
+        """Register an update and return its ticket."""
         self.tickets += 1
         self.purposes[self.tickets] = purpose
         return self.tickets
 
     def hive(self, node: str) -> Hive:
-        """The node's own copy as reg.exe reaches it there."""
+        """Return the node's local copy, as reg.exe accesses it."""
         return Hive(self, node)
 
 
 class Hive:
-    """One node's copy with the verbs of a registry: what is changed here is changed in no other copy."""
+    """A registry interface to one node's copy of the database. Changes are not replicated."""
 
     __slots__ = ("_databases", "_node")
 

@@ -1,6 +1,6 @@
-"""Operations in flight: what each is, what it has been answered, and the one effect that it waits for.
+"""Running operations and their pending effects ("flights").
 
-A flight holds all that there is to know of the wait, so that no part of a run's state lives in a clock's frame.
+A `PendingEffect` holds the complete state of a wait, so no run state lives in a clock's stack frames.
 
 Units: microseconds.
 """
@@ -19,14 +19,14 @@ from failsim.cluster.conditions import Condition
 from failsim.cluster.effects import Operation
 
 IN_FLIGHT = object()
-"""What a performer answers when the effect takes time."""
+"""Returned by an effect handler when the effect completes later."""
 
 
 class Running(Struct, eq=False):
-    """An operation in flight: what it is, the answers that it has received, and its generator.
+    """A started operation, with its generator and the answers sent to it so far.
 
-    The generator is a pure function of the answers: a copy makes its own by sending them again, once it goes on.
-    `because`: the last event that it caused, the cause of its next.
+    The generator is a pure function of the answers, so a copy rebuilds it lazily by replaying them.
+    `because`: the last event that the operation caused, which is the cause of its next event.
     """
 
     number: int
@@ -37,7 +37,7 @@ class Running(Struct, eq=False):
 
     @property
     def generator(self) -> Op[None]:
-        """Where the operation stands: all its answers have been sent."""
+        """The generator, with all recorded answers replayed."""
         if self._generator is None:
             self._generator = self.operation.run()
             for answer in self.answers:
@@ -45,36 +45,34 @@ class Running(Struct, eq=False):
         return self._generator
 
     def close(self) -> None:
-        """It does not go on."""
         if self._generator is not None:
             self._generator.close()
 
     def forget(self) -> None:
-        """Keep its answers no longer; no copy can be made from here on."""
+        """Discard the recorded answers. The operation can no longer be copied."""
         self._generator = self.generator
         self.answers.clear()
 
     def copy(self) -> Running:
-        """The same operation at the same point."""
         return Running(self.number, self.operation, self.because, None, self.answers.copy())
 
 
 def host_of(running: Running) -> str:
-    """The node on which an operation runs that has to run on one."""
+    """Return the node that runs the operation, which must have one."""
     assert running.operation.host is not None, f"{running.operation} runs on no node"
     return running.operation.host
 
 
 class Flight(Struct, eq=False):
-    """One effect in flight. `due` is known once its time has begun to run; `order` breaks ties.
+    """An effect that an operation waits for. `due` is set once its timer starts; `order` breaks ties.
 
-    `parked`: waits until it is woken (for `condition` to hold, if there is one), or for its time if it has one.
-    `on_disk`: first waits for the slot of the quorum disk. `answer`: what the operation is told, if it is known.
-    `timer`: what its clock lets ring for it; one that rings for a flight which has another by then rings for nobody.
-    `series`: the beats that it waits for, by name. `matters`: whether it lands when its time is over, as everything
-    does but a beat that finds all well: that one passes by, and comes `again` after so long, or None: not until then.
-    `first`: when the next of them comes; `counting`: so many pass from there on before the one for which it is due.
-    `keys`: under which `Flights` finds it.
+    `parked`: waits to be woken (when `condition` holds, if there is one), or for its due time if it has one.
+    `on_disk`: first queues for the quorum disk. `answer`: the result for the operation, if known.
+    `timer`: the clock's current timer for it; a replaced timer is ignored when it fires.
+    `series`: the name of the beat series that it waits for. `keys`: its index keys in `PendingEffects`.
+    `matters`: whether it completes when due. False only for a beat that finds nothing wrong, which recurs after
+    `again` microseconds (None: not until it matters).
+    `first`: the time of the next beat. `counting`: the number of beats from then on before the one it is due at.
     """
 
     running: Running
@@ -95,22 +93,21 @@ class Flight(Struct, eq=False):
     counting: int = 0
 
     def copy(self, running: Running) -> Flight:
-        """The same flight, of the copied operation, with no timer yet."""
+        """Return a copy for the copied operation, without a timer."""
         return replace(self, running=running, timer=None)
 
 
 in_order = attrgetter("order", "running.number")
-"""By which flights are sorted that come due at one instant."""
+"""Sort key for effects that are due at the same instant."""
 
 ANY_CHANGE = object()
-"""`Flights.under` this are those whose condition may turn with any change of the cluster."""
+"""Index key of the effects whose condition can depend on any part of the cluster state."""
 
 
 class Flights:
-    """What is in flight, one effect at a time for each operation, in the order in which they were launched.
+    """The pending effects, at most one per operation, in launch order.
 
-    Found by the number of the operation, by the type of the effect, by the beats that it waits for, and by what turns
-    its condition: who looks for one of a few does not pay for the many.
+    Indexed by operation number, effect type, beat series and the state a condition reads, so lookups need no scan.
     """
 
     __slots__ = ("_all", "_under")
@@ -120,7 +117,6 @@ class Flights:
         self._under: dict[object, dict[int, None]] = {}
 
     def copy(self, running: dict[int, Running]) -> Flights:
-        """The same flights, of the copied operations."""
         other = Flights()
         other._all = {number: flight.copy(running[number]) for number, flight in self._all.items()}
         other._under = {key: found.copy() for key, found in self._under.items() if found}
@@ -130,16 +126,16 @@ class Flights:
         return iter(tuple(self._all.values()))
 
     def of(self, operation: int) -> Flight | None:
-        """The flight of the operation of this number."""
+        """Return the pending effect of the operation with this number."""
         return self._all.get(operation)
 
     def under(self, key: object) -> tuple[Flight, ...]:
-        """Those of this type of effect, that wait for beats of this name, or whose condition reads this."""
+        """Return the effects indexed by `key`: an effect type, a beat series, or state that a condition reads."""
         found = self._under.get(key)
         return tuple(map(self._all.__getitem__, found)) if found else ()
 
     def under_any(self, keys: Iterable[object]) -> list[Flight]:
-        """Those under any of the keys, in the order in which they began to wait."""
+        """Return the effects indexed by any of the keys, in the order in which they began to wait."""
         numbers: dict[int, None] = {}
         for key in keys:
             if key in self._under:
@@ -147,7 +143,6 @@ class Flights:
         return sorted(map(self._all.__getitem__, numbers), key=in_order) if numbers else []
 
     def add(self, flight: Flight) -> None:
-        """It has taken off."""
         number = flight.running.number
         assert number not in self._all, f"two effects of operation {number} are in flight"
         self._all[number] = flight
@@ -156,7 +151,6 @@ class Flights:
             self._under.setdefault(key, {})[number] = None
 
     def remove(self, operation: int) -> Flight | None:
-        """It is in flight no more; None where there was none."""
         flight = self._all.pop(operation, None)
         if flight is not None:
             for key in flight.keys:

@@ -1,7 +1,7 @@
-"""What a driver stands on: a clock, the machines, the quorum disk, and where an operation of a node runs.
+"""Backend protocols: the clock, the machines, the quorum disk, and where a node's operations run.
 
-The interpreter of effects (`failsim.driver.interpreter`) is the same everywhere; the ground is simulated
-(`failsim.simulated`: SimPy, trees in memory) or real (`failsim.live`: time, processes and files).
+`failsim.simulated` implements them with SimPy and in-memory trees; `failsim.live` with real time, processes and files.
+Both use the same effect interpreter (`failsim.driver.interpreter`).
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from failsim.registry import KeyPath, KeyTree, RegFile, Value, Win32
 
 
 class UnreachableError(Exception):
-    """A node has gone away while it was asked for something: it lost power; `service`: only its service was killed."""
+    """A node lost power during a request or, if `service` is set, only its Cluster service was killed."""
 
     def __init__(self, node: str, *, service: bool = False) -> None:
         super().__init__(node)
@@ -36,42 +36,42 @@ class Clock(Protocol):
 
     @property
     def flights(self) -> Flights:
-        """What is in flight."""
+        """The effects that are still waiting."""
 
     @property
     def ready(self) -> list[Flight]:
-        """What has come due and is not settled yet."""
+        """The effects that are due but not yet processed."""
 
     def launch(self, flight: Flight) -> None:
-        """Let an effect fly: one at a time for each operation."""
+        """Schedule an effect. An operation has at most one at a time."""
 
     def land(self, flight: Flight) -> None:
-        """A flight has come due."""
+        """Move a due effect to `ready`."""
 
     def wake(self, flight: Flight, answer: object) -> None:
-        """End a flight's wait now, with this answer."""
+        """End an effect's wait now, with this answer."""
 
     def reschedule(self, flight: Flight, length: int | None, order: int) -> None:
-        """Let a flight come due so long from now, in this order among what comes due then; None: park it."""
+        """Make an effect due after `length`, with tie-break `order`. A length of None parks it."""
 
     def abort(self, flight: Flight) -> None:
-        """The disk is gone: a transfer, queued or under way, ends now."""
+        """End a queued or active transfer now, because the disk went offline."""
 
     def cancel(self, number: int) -> None:
-        """The operation is no more."""
+        """Drop the pending effect of the operation with this number."""
 
     def advance(self, until: int) -> bool:
-        """Go to the next instant at which something comes due, not beyond `until`; False where there is none."""
+        """Advance to the next instant at which an effect is due. Return False if there is none up to `until`."""
 
     def drain(self) -> None:
-        """Finish what belongs to this instant."""
+        """Process the clock's remaining internal events for this instant."""
 
     def copy(self, running: dict[int, Running]) -> Clock:
-        """A clock at the same instant with the same flights. A real one cannot be copied."""
+        """Return a clock with the same time and pending effects. A live clock cannot be copied."""
 
 
 class NodeRegistry(Protocol):
-    """A node's registry with its Win32 verbs, as `failsim.registry.Registry` has them; errors are `Win32Error`."""
+    """A node's registry, with the Win32 operations of `failsim.registry.Registry`. Raises `Win32Error`."""
 
     @property
     def root(self) -> KeyTree: ...
@@ -92,9 +92,9 @@ class NodeRegistry(Protocol):
 
 
 class Machine(Protocol):
-    """A node: its registry, what of it is on its disk, and the processes that run on it.
+    """A node: its registry in memory and on disk, and its processes.
 
-    `dirty`: a flush is due. `opened`: keys that another process holds open. `watches`: the cluster service's.
+    `dirty`: a flush is due. `opened`: keys that another process holds open. `watches`: those of the Cluster service.
     """
 
     dirty: bool
@@ -104,49 +104,49 @@ class Machine(Protocol):
     @property
     def registry(self) -> NodeRegistry: ...
     def registry_of(self, by: str) -> NodeRegistry:
-        """The registry as this writer reaches it: an operator, or the process of a resource."""
+        """Return the registry as accessed by `by`: an operator or a resource's process."""
 
     @property
     def unflushed(self) -> bool:
-        """Whether the registry holds what its disk does not."""
+        """Whether the registry has changes that are not on disk."""
 
     def flush(self) -> None:
-        """The lazy writer comes by."""
+        """Write the registry to disk, as the lazy writer does."""
 
     @property
     def on_disk(self) -> KeyTree:
-        """What a power loss would leave of the registry."""
+        """The registry contents that would survive a power loss."""
 
     def lose_power(self) -> None:
-        """Everything on the node dies, its registry is what its disk has."""
+        """Kill everything on the node and revert its registry to the contents on disk."""
 
     def lose_disk(self) -> None:
-        """The disk is replaced, the node set up anew."""
+        """Replace the disk and reinstall the node."""
 
     def power_up(self) -> None:
-        """The node's system runs again."""
+        """Boot the operating system."""
 
     def start_service(self) -> None:
-        """The node's cluster service is started."""
+        """Start the Cluster service."""
 
     def stop_service(self) -> None:
-        """The cluster service is gone, and its handles and the processes of its resources with it."""
+        """Kill the Cluster service, its handles and the processes of its resources."""
 
     def start_process(self, resource: str) -> None:
-        """A resource's own process is started."""
+        """Start a resource's process."""
 
     def end_process(self, resource: str) -> None:
-        """A resource's own process is ended, or has died."""
+        """End a resource's process, or register that it died."""
 
     def hang_process(self, resource: str) -> None:
-        """A resource's own process goes on existing, and does nothing any more."""
+        """Make a resource's process unresponsive."""
 
     def copy(self) -> Machine:
-        """The same machine, independent from here on. A real one cannot be copied."""
+        """Return an independent copy. A live machine cannot be copied."""
 
 
 class Disk(Protocol):
-    """The quorum disk, with the store of checkpoint images on it. `host` is the node that asks."""
+    """The quorum disk and its store of checkpoint images. `host` is the requesting node."""
 
     offline: bool
     refuses: bool
@@ -157,56 +157,56 @@ class Disk(Protocol):
     log: LogFile | None
 
     def take_over(self, node: str) -> Win32 | None:
-        """The node owns the disk from now on; None, or why it cannot yet."""
+        """Make `node` the owner. Return the error if it cannot claim the disk yet."""
 
     def next_version(self, checkpoint: Checkpoint) -> int:
-        """The version that a save of the checkpoint would get now."""
+        """Return the version that a save of the checkpoint would get now."""
 
     def save(self, checkpoint: Checkpoint, tree: KeyTree, host: str) -> Win32 | None:
-        """Make an image durable; None, or why the disk refuses."""
+        """Store an image durably. Return an error or None."""
 
     def save_late(self, checkpoint: Checkpoint, tree: KeyTree, host: str, tenure: Tenure) -> Win32:
-        """A write under a tenure that has ended lands on the disk: why it is refused."""
+        """Attempt a save under an expired tenure, and return the error that rejects it."""
 
     def load(self, checkpoint: Checkpoint, host: str) -> Image | Win32:
-        """The newest readable image."""
+        """Return the newest readable image."""
 
     def newest(self, checkpoint: Checkpoint) -> KeyTree | None:
-        """The tree of the newest image, None where there is none that reads."""
+        """Return the tree of the newest image, or None if it is missing or unreadable."""
 
     def landed(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:
-        """Whether a save that died with its node before it was acknowledged is the newest image all the same."""
+        """Return whether a save became the newest image although its node died before the acknowledgement."""
 
     def quarantine(self, checkpoint: Checkpoint, undo: RegFile, host: str) -> str | Win32:
-        """Keep local changes that a restore will undo; the name of the file, or why the disk refuses."""
+        """Back up local changes that a restore will undo. Return the file name or an error."""
 
     def undo_file(self, folder: str, name: str) -> RegFile | None:
-        """What was kept in that file; None where there is none, or the disk is gone."""
+        """Return a file written by `quarantine`, or None if it is missing or the disk is offline."""
 
     def delete(self, checkpoint: Checkpoint, host: str) -> Win32 | None:
         """Remove the checkpoint's images."""
 
     def damage(self, checkpoint: Checkpoint) -> tuple[int, int | None] | None:
-        """Make the newest image unreadable: its version and the one that is left; None where there is none."""
+        """Corrupt the newest image. Return its version and the fallback version, or None if there is no image."""
 
     def recovered(self, host: str) -> Recovered:
-        """The cluster database as checkpoint and log have it, or why they say nothing."""
+        """Return the cluster database recovered from checkpoint and log, or the reason they are unusable."""
 
     def checkpoint(self, copy: Copy, host: str) -> Win32 | None:
-        """Make a checkpoint of the cluster database, and begin the log anew; None, or why the disk refuses."""
+        """Checkpoint the cluster database and start a new log. Return an error or None."""
 
     def append(self, record: LogRecord, host: str) -> Win32 | None:
-        """Log an update of the cluster database; None, or why the disk refuses."""
+        """Log an update of the cluster database. Return an error or None."""
 
     def damage_database(self, name: str) -> bool:
-        """Make the quorum log or a checkpoint of the database unreadable; False where there is no such file."""
+        """Corrupt the quorum log or a database checkpoint. Return False if there is no such file."""
 
     def copy(self) -> Disk:
-        """An independent disk with the same files. A real one cannot be copied."""
+        """Return an independent copy. A live disk cannot be copied."""
 
 
 class Ground(Protocol):
-    """All of it."""
+    """The clock, quorum disk and machines of one run."""
 
     @property
     def clock(self) -> Clock: ...
@@ -216,7 +216,7 @@ class Ground(Protocol):
     def machines(self) -> dict[str, Machine]: ...
 
     def carry(self, operation: Operation) -> Op[None]:
-        """The operation's generator, wherever it runs."""
+        """Return the operation's generator, which may run in another process."""
 
     def copy(self, running: dict[int, Running]) -> Ground:
-        """An independent ground in the same state. A real one cannot be copied."""
+        """Return an independent copy. A live backend cannot be copied."""

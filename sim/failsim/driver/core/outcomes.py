@@ -1,6 +1,6 @@
-"""What a registry command comes to: the writes that it makes or intended, its exit status, and the tool's own words.
+"""The outcome of a registry command: its actual or intended writes, its exit code and its output.
 
-Sources:  exit status 0 success, 1 failure (2 for a comparison that differs: fact 108); texts: fact 111.
+Sources:  exit code 0 success, 1 failure (2 for a comparison that differs: fact 108); texts: fact 111.
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ NOT_FOUND = "ERROR: The system was unable to find the specified registry key or 
 
 
 class Edit(msgspec.Struct, frozen=True):
-    """One write: `name` None is the key itself; `value` is the data of a set.
+    """One write to value `name`, or to the key itself if `name` is None. `value` is the data to set.
 
-    `gone`: the key whose deletion, a single call, this write is part of.
+    `gone`: the root of the deleted tree, if this write is part of a single call that deletes one.
     """
 
     change: Change
@@ -34,11 +34,11 @@ class Edit(msgspec.Struct, frozen=True):
 
 
 class Outcome(msgspec.Struct, frozen=True):
-    """What a command does to a registry: its writes, or those it intended and why it failed.
+    """The writes of a registry command or, if it failed, its intended writes and the error.
 
-    `restored`: the writes are made by one RegRestoreKey of this key to this tree, which no watch sees.
-    `file`: what the command leaves in a file of the run.
-    `doubt`: the status, reason and remedy of its entry in the account, if it touches keys that are not described.
+    `restored`: the key and tree of the single RegRestoreKey call that makes the writes. No watch sees it.
+    `file`: the contents of the file that the command writes.
+    `doubt`: status, reason and remedy for the account, if the command touches keys the scenario does not describe.
     """
 
     edits: tuple[Edit, ...] = ()
@@ -51,19 +51,18 @@ class Outcome(msgspec.Struct, frozen=True):
 
 
 def calls(edits: Iterable[Edit]) -> Iterator[tuple[Edit, ...]]:
-    """The writes, together where one call makes them."""
+    """Group the edits by the API call that makes them."""
     for gone, together in groupby(edits, key=lambda edit: edit.gone):
         found = tuple(together)
         yield from ((each,) for each in found) if gone is None else (found,)
 
 
 def done(shell: Shell, edits: tuple[Edit, ...]) -> Outcome:
-    """It has done what it was asked for."""
     return Outcome(edits, output="" if shell is Shell.POWERSHELL else SUCCESS)
 
 
 def failed(shell: Shell, edits: tuple[Edit, ...], error: Win32, text: str | None = None) -> Outcome:
-    """It has not: why, in these words or the tool's usual ones."""
+    """Return a failed outcome. `text` defaults to the tool's usual message for the error."""
     if text is None:
         text = error.text if shell is Shell.POWERSHELL else NOT_FOUND
         if shell is not Shell.POWERSHELL and error is not Win32.FILE_NOT_FOUND:
@@ -72,7 +71,6 @@ def failed(shell: Shell, edits: tuple[Edit, ...], error: Win32, text: str | None
 
 
 def done_if(shell: Shell, edits: tuple[Edit, ...], found: bool) -> Outcome:
-    """It has, if what it names is there."""
     return done(shell, edits) if found else failed(shell, edits, Win32.FILE_NOT_FOUND)
 
 
@@ -82,7 +80,7 @@ def value_deletions(key: KeyPath, tree: KeyTree, gone: KeyPath | None = None) ->
 
 
 def vanishing(key: KeyPath, tree: KeyTree) -> Iterator[Edit]:
-    """Every value and key that goes with a key, deepest first."""
+    """Yield an edit that deletes each value and key in the tree at `key`, deepest first."""
     for names, below in reversed(list(tree.walk())):
         path = KeyPath((*key.names, *names))
         yield from value_deletions(path, below, key)

@@ -1,11 +1,10 @@
-"""The quorum disk as a driver sees it, simulated or real: the store of images on it, the cluster database's log and
-checkpoint, and who owns that.
+"""Quorum disk logic shared by both backends: ownership, checkpoint images, and the database's log and checkpoint.
 
-Holds:    nobody saves before its take-over has succeeded: a disk that could not be claimed is read as its last owner
-          left it, and claimed again before the next save.
-Contests: somebody else's claim (a disk that ignores reservations) makes the owner nobody: saves are refused with
-          ERROR_QUORUM_OWNER_ALIVE, and `reports` says who it was.
-Never:    what was found wrong is never dropped: `reports` keeps it until the driver has logged it.
+Holds:    a node saves only after a successful take-over. If the claim fails, the disk is read as its last owner left
+          it, and the claim is retried before the next save.
+Contests: a rival claim (on a disk that ignores reservations) clears the owner. Saves then fail with
+          ERROR_QUORUM_OWNER_ALIVE, and `reports` names the rival.
+Never:    a dropped problem report: `reports` keeps each one until the driver has logged it.
 """
 
 from __future__ import annotations
@@ -28,17 +27,17 @@ from failsim.registry import KeyTree, RegFile, Win32
 
 
 class Report(msgspec.Struct, frozen=True):
-    """What the store has found on a node: damage, in a sentence, or somebody else's claim, which that node lost to."""
+    """A problem that the store found on `node`: a description of damage, or a rival claim that the node lost to."""
 
     node: str
     what: str | Contested
 
 
 class QuorumStore(ABC):
-    """The store's operations under the tenure of the disk's owner; `ask` and `look_up` carry them out.
+    """Store operations under the tenure of the disk's owner. Subclasses execute them in `ask` and `look_up`.
 
-    `owner` empty: whoever had it is gone, and nobody has taken over. A tenure that stands is good until then.
-    `log`: the quorum log as its owner has written it; None: this owner has not begun one yet.
+    `owner`: empty if the last owner is gone and no node has taken over. The existing tenure stays valid until then.
+    `log`: the quorum log as the owner has written it, or None if this owner has not started one.
     """
 
     __slots__ = ("_plan", "log", "offline", "owner", "refuses", "reports", "slower", "tenure")
@@ -55,16 +54,16 @@ class QuorumStore(ABC):
 
     @abstractmethod
     def ask(self, host: str, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
-        """Carry out an operation of the store on a node."""
+        """Execute a store operation on a node."""
 
     @abstractmethod
     def look_up(self, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
-        """Carry out a reading operation for whoever watches the run."""
+        """Execute a read-only store operation for an observer of the run."""
 
-    # --- who owns it --------------------------------------------------------------------------------------
+    # --- ownership ----------------------------------------------------------------------------------------
 
     def take_over(self, node: str) -> Win32 | None:
-        """The node owns the disk from now on; None, or why it cannot yet. Then it reads what the last owner left."""
+        """Make `node` the owner. If the claim fails, read the disk as it was left and return the error."""
         self.owner, self.tenure, self.log = node, Tenure(0, "", {}), None
         error = self._own()
         if error is not None:
@@ -72,7 +71,7 @@ class QuorumStore(ABC):
         return error
 
     def _own(self) -> Win32 | None:
-        """The take-over, if it has not succeeded yet."""
+        """Claim the disk, unless that has already succeeded."""
         if self.tenure.writer:
             return None
         if not self.owner:
@@ -89,7 +88,7 @@ class QuorumStore(ABC):
         return found.tenure
 
     def _refusal(self, answer: Contested | Win32, host: str) -> Win32:
-        """Why the store refuses; where somebody else claims the disk, this owner is one no longer."""
+        """Convert a refusal to a Win32 error. A rival claim also ends the current ownership."""
         if isinstance(answer, Win32):
             return answer
         assert isinstance(answer, Contested), f"the store refuses with {answer!r}"
@@ -101,19 +100,19 @@ class QuorumStore(ABC):
     # --- the cluster database -----------------------------------------------------------------------------
 
     def recovered(self, host: str) -> Recovered:
-        """The cluster database as checkpoint and log have it, or why they say nothing."""
+        """Return the cluster database recovered from checkpoint and log, or the reason they are unusable."""
         found: Recovered = self.ask(host, quorum_log.recover)
         return found
 
     def checkpoint(self, copy: Copy, host: str) -> Win32 | None:
-        """Make a checkpoint of the cluster database, and begin the log anew; None, or why the disk refuses."""
+        """Checkpoint the cluster database and start a new log. Return an error or None."""
         error = self._writable()
         if error is not None:
             return error
         return self._logged(self.ask(host, quorum_log.take_checkpoint, self.tenure, copy), host)
 
     def append(self, record: LogRecord, host: str) -> Win32 | None:
-        """Log an update of the cluster database; None, or why the disk refuses."""
+        """Log an update of the cluster database. Return an error or None."""
         assert self.log is not None, f"{host} logs an update, and has begun no log"
         error = self._writable()
         if error is not None:
@@ -126,18 +125,18 @@ class QuorumStore(ABC):
         self.log = answer
         return None
 
-    # --- what it keeps ------------------------------------------------------------------------------------
+    # --- checkpoint images --------------------------------------------------------------------------------
 
     def next_version(self, checkpoint: Checkpoint) -> int:
-        """The version that a save of the checkpoint would get now."""
+        """Return the version that a save of the checkpoint would get now."""
         return int(self.look_up(store.next_version, self._slot(checkpoint)))
 
     def save(self, checkpoint: Checkpoint, tree: KeyTree, host: str) -> Win32 | None:
-        """Make an image durable; None, or why the disk refuses. Then it holds what it held."""
+        """Store an image durably, or return an error and leave the stored images unchanged."""
         return self._put(checkpoint, tree, host)
 
     def delete(self, checkpoint: Checkpoint, host: str) -> Win32 | None:
-        """Remove the checkpoint's images; None, or why the disk refuses."""
+        """Remove the checkpoint's images. Return an error or None."""
         return self._put(checkpoint, None, host)
 
     def _put(self, checkpoint: Checkpoint, tree: KeyTree | None, host: str) -> Win32 | None:
@@ -151,20 +150,20 @@ class QuorumStore(ABC):
         return None
 
     def save_late(self, checkpoint: Checkpoint, tree: KeyTree, host: str, tenure: Tenure) -> Win32:
-        """A write under a tenure that has ended lands on the disk: it is refused, and nobody reads what it left."""
+        """Attempt a save under an expired tenure and return the error. Its leftovers are never read."""
         answer = self.ask(host, store.save, tenure, self._slot(checkpoint), tree)
         assert not isinstance(answer, ImageFile), f"accepted a write from {host}, which no longer owns the disk"
         return answer if isinstance(answer, Win32) else Win32.QUORUM_OWNER_ALIVE
 
     def load(self, checkpoint: Checkpoint, host: str) -> Image | Win32:
-        """The newest readable image; FILE_NOT_FOUND where there is no file, REGISTRY_CORRUPT where none is readable."""
+        """Return the newest readable image; FILE_NOT_FOUND if none exists, REGISTRY_CORRUPT if none is readable."""
         if self.offline:
             return Win32.NOT_READY
         found = self.ask(host, store.load, self.tenure, self._slot(checkpoint))
         return found if isinstance(found, Image) else self._refusal(found, host)
 
     def quarantine(self, checkpoint: Checkpoint, undo: RegFile, host: str) -> str | Win32:
-        """Keep local changes that a restore will undo; the name of the file, or why the disk refuses."""
+        """Back up local changes that a restore will undo. Return the file name or an error."""
         error = self._writable()
         if error is not None:
             return error
@@ -175,12 +174,12 @@ class QuorumStore(ABC):
         return Win32.NOT_READY if self.offline else self._own()
 
     def undo_file(self, folder: str, name: str) -> RegFile | None:
-        """What was kept in that file; None where there is none, or the disk is gone."""
+        """Return a file written by `quarantine`, or None if it is missing or the disk is offline."""
         found: RegFile | None = None if self.offline else self.look_up(store.undo_file, folder, name)
         return found
 
     def newest(self, checkpoint: Checkpoint) -> KeyTree | None:
-        """The tree of the newest image, None where there is none that reads."""
+        """Return the tree of the newest image, or None if it is missing or unreadable."""
         image = self._looked_up(checkpoint)
         return image.tree if isinstance(image, Image) and not image.damaged else None
 

@@ -1,4 +1,4 @@
-"""The recorder: writes the typed history of a run, with the ledger's word on whose data stands where."""
+"""Records the events of a run and feeds them to the ledger, which tracks which write is stored where."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from failsim.registry import Win32
 
 
 class Recorder:
-    """The events that nobody has taken yet, in order, and the ledger that follows them.
+    """A queue of recorded events, and the ledger that follows them.
 
-    `ledger`: by default one that knows what stands where and no more; whoever judges the run brings one that does too.
-    `typed_on`: the node on which each command was typed, by its event's id.
+    `ledger`: by default it only tracks the data; a caller that wants verdicts passes one that also judges.
+    `typed_on`: the node on which each command was entered, by event id.
     `begin`: the first event, which has the initial registries and the expectations.
     """
 
@@ -29,21 +29,20 @@ class Recorder:
         self.writes = 0
 
     def copy(self) -> Recorder:
-        """An independent recorder of the same history so far."""
         other = Recorder.__new__(Recorder)
         other._events, other._last, other.begin = list(self._events), self._last, self.begin
         other.ledger, other.typed_on, other.writes = self.ledger.copy(), dict(self.typed_on), self.writes
         return other
 
     def take(self) -> list[AnyEvent]:
-        """The events since this was last asked; they are kept no longer."""
+        """Remove and return the queued events."""
         taken, self._events = self._events, []
         return taken
 
     def emit(
         self, kind: type[AnyEvent], at: int, node: str | None, because: tuple[int, ...], fields: dict[str, Any]
     ) -> int:
-        """Record an event; its id."""
+        """Record an event and return its id."""
         self._last += 1
         event = kind(id=self._last, at=at, node=node, because=because, **fields)
         self._events.append(self.ledger.take(event))
@@ -52,11 +51,11 @@ class Recorder:
         return event.id
 
     def next_write(self) -> int:
-        """The id of the next write."""
+        """Allocate a write id."""
         self.writes += 1
         return self.writes
 
 
 def error_code(error: Win32) -> ErrorCode:
-    """An error as the history writes it."""
+    """Convert a Win32 error to its form in the history."""
     return ErrorCode(error.title, error.value)

@@ -1,4 +1,4 @@
-"""A script that a world runs: its machine, what it has asked for, and what it will be told."""
+"""The state of a running script: its interpreter, its current request and the pending answer."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from failsim.shells.protocol import Answer, Ask, Enter, Machine, Say
 
 
 class Playing:
-    """The script of a step, on `node`, between two asks. `ask` None: it has not begun. `gone`: with its node."""
+    """A step's script on `node`, between two requests. `ask` is None before it starts. `gone`: its node crashed."""
 
     __slots__ = ("answer", "ask", "gone", "machine", "node")
 
@@ -25,10 +25,10 @@ class Playing:
 
     @property
     def label(self) -> str | None:
-        """How the writes of what it has asked for are called."""
+        """The label for the writes of the current request."""
         return self.ask.label if isinstance(self.ask, Enter | Say) else None
 
     def told(self, status: int, error: Win32 | None, output: str) -> None:
-        """Its command has said this, and perhaps more before."""
+        """Record the result of the current command, appending to its earlier output."""
         said = "\n".join(each for each in (self.answer.output if self.answer else "", output) if each)
         self.answer = Answer(status, None if error is None else error.title, said)

@@ -1,10 +1,10 @@
-"""What comes due at one instant: which of it has an order, so that it is a choice what goes on first.
+"""Tie-breaking: find the operations due at the same instant whose order matters and is therefore a choice.
 
-Operations that share nothing have none, neither by what they touch themselves nor by what they set off before time goes
-on. A step that ends starts the next one, which may write; whoever changes the cluster may wake anybody, on any node.
+Operations are independent if they share nothing, either directly or through what they trigger in the same instant. A
+finished step starts the next one, which may write; a change of the cluster can wake any operation on any node.
 
-Holds:   a choice that was stored means what it meant. What is tied only by what it sets off comes last among its
-         options; where nothing else is tied, the choice has a name of its own.
+Holds:    stored choices keep their meaning. Operations tied only through what they trigger come last among the options.
+          If nothing else is tied, the choice has a separate name.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def tied(world: World, due: Sequence[Operation]) -> tuple[list[int], str]:
-    """The numbers of those that may go on next, the first of them always, and what the choice is called."""
+    """Return the indexes of the operations that may run next (always including 0), and the name of the choice."""
     touched = [world.touches(each) for each in due]
     found = tied_with_first(touched)
     subject = f"order/{type(due[0]).__name__}/{due[0].subject}"
@@ -31,13 +31,13 @@ def tied(world: World, due: Sequence[Operation]) -> tuple[list[int], str]:
 
 
 def _leads_to(world: World, operation: Operation, touched: frozenset[str]) -> frozenset[str]:
-    """What may be touched at this instant once the operation goes on."""
+    """Return everything that may be touched in this instant once the operation resumes."""
     found: frozenset[str] = touched | operation.sets_off(world) if hasattr(operation, "sets_off") else touched
     return world.everything() if "cluster" in found else found
 
 
 def tied_with_first(touched: Sequence[frozenset[str]]) -> list[int]:
-    """Those that share something with the first, or with one that does: only among them is the order a choice."""
+    """Return the indexes of the footprints that overlap the first one, directly or transitively."""
     tied, seen = [0], set(touched[0])
     grown = True
     while grown:

@@ -1,10 +1,9 @@
-"""The world: a cluster, its nodes' registries and the quorum disk, and the operations that run there over time.
+"""The state of a run (cluster, node registries, quorum disk) and the event loop that drives its operations.
 
-This is the state of a run and the loop that carries its operations: what each asks for is performed by the
-`Interpreter` that the world is given. Effects that take time fly (`flights`), the others are done at once.
+Operations are generators that yield effects. The `Interpreter` handles an effect at once, or schedules it on the clock.
 
-Faults:  see `failsim.driver.handlers.faults`; each is a change of this state.
-Holds:   a run is a function of scenario and choices; a copy of a world goes on as the original does.
+Faults:  each is a change of this state; see `failsim.driver.handlers.faults`.
+Holds:   a run is a function of scenario and choices; a copy of a world behaves like the original.
 Units:   microseconds of simulated time.
 """
 
@@ -43,20 +42,20 @@ from failsim.shells.filesystem import Content, Place
 
 
 class Reply(Struct, frozen=True):
-    """The operation that a command started has ended, with this error or none."""
+    """Effect: report that the operation started by a command has ended, with an error or None."""
 
     command: int
     error: Win32 | None
 
 
 class AwaitReply(Struct, frozen=True):
-    """Answered with the error, or None, when the operation that the command started has ended."""
+    """Effect: wait for the operation started by a command to end. Returns its error or None."""
 
     command: int
 
 
 class Save(Struct, frozen=True):
-    """A save in flight: the event that began it, and what it said."""
+    """A save in progress, with the id and fields of the event that started it."""
 
     event: int
     node: str
@@ -66,36 +65,36 @@ class Save(Struct, frozen=True):
 
 
 class Ended(Struct, frozen=True):
-    """An operation has come to its end."""
+    """Notification that an operation has finished."""
 
     operation: Operation
 
 
 class Killed(Struct, frozen=True):
-    """Nothing is sent to the operation of this number any more."""
+    """Notification that the operation with this number was killed."""
 
     number: int
 
 
 class DiskReported(Struct, frozen=True):
-    """The store has found something on the quorum disk while it was asked for what these events caused."""
+    """Notification that the store found a problem during a request caused by these events."""
 
     because: tuple[int, ...]
 
 
 Performers = dict[type, Callable[["World", Running, Any], Any]]
-"""How each effect is performed, by its type: its answer, or IN_FLIGHT."""
+"""Handlers by effect type. Each returns the effect's answer, or IN_FLIGHT."""
 
 Landings = dict[type, Callable[["World", Running, Flight], Any]]
-"""What an effect that took time is answered when it comes due, by its type; the others get their flight's answer."""
+"""Handlers that answer a pending effect when it is due. Types without one get `PendingEffect.answer`."""
 
 Notices = dict[type, Callable[["World", Any], None]]
-"""What follows from what the loop meets: an operation that has ended or is killed, a node gone, the disk's reports."""
+"""Listeners by notification type: an operation ended or was killed, a node is gone, or the disk has reports."""
 
 
 @dataclass(frozen=True, slots=True)
 class Interpreter:
-    """What a world does for its operations (`failsim.driver.interpreter` has the tables)."""
+    """The handler tables of a world, assembled in `failsim.driver.interpreter`."""
 
     performers: Performers
     landings: Landings
@@ -103,18 +102,17 @@ class Interpreter:
 
 
 LOG_ENTRIES = 1000
-"""A node's event log keeps so many entries, the newest (assumed: a log of the usual size, overwritten as needed)."""
+"""Capacity of a node's event log (assumed: a log of the usual size, overwritten as needed)."""
 
 
 class World:
-    """Everything that a run consists of, at one instant. `begin` is the history's first event.
+    """The complete state of a run at one instant. `begin` is the first event of the history.
 
-    `files`: what commands and scripts have written, by where it lies. `done`: when each step completed.
-    `scripts`: those that have begun, by step.
-    `by_hand`: processes started behind the cluster's back. `saves`: the one in flight of each operation, by its number.
-    `repeats`: on which node a checkpoint has to be saved again, though its key holds what it held.
-    `claims`: checkpoint numbers that are taken and not listed yet. `held`: what has come due on frozen nodes; `late`:
-    what such an owner of the disk had sent on its way. `polled`: False where no poll would find anything.
+    `files`: files written by commands and scripts. `done`: completion times, and `scripts`: started scripts, by step.
+    `by_hand`: processes started outside the cluster's control. `saves`: saves in progress, by operation number.
+    `repeats`: (node, checkpoint) pairs to save again although the key is unchanged.
+    `claims`: checkpoint numbers that are reserved but not yet listed. `held`: effects that became due on frozen nodes.
+    `late`: saves that a frozen disk owner had already sent. `polled`: False if no poll could detect anything.
     """
 
     def __init__(
@@ -158,7 +156,7 @@ class World:
         self._everything: tuple[ClusterPlan, dict[str | None, frozenset[str]]] = plan, {}
 
     def copy(self) -> World:
-        """An independent world at the same instant: its future is the same."""
+        """Return an independent world with the same state and future behavior."""
         assert self._copyable, "the results of its operations were not recorded"
         other = World.__new__(World)
         other.cluster = self.cluster
@@ -183,14 +181,14 @@ class World:
         return other
 
     def go_on_alone(self) -> None:
-        """No copy will be made from here on: what its operations were answered need not be kept."""
+        """Stop recording the answers sent to operations. The world can no longer be copied."""
         self._copyable = False
         for running in self.running.values():
             running.forget()
 
     @property
     def plan(self) -> ClusterPlan:
-        """The cluster's setup as it is now."""
+        """The current cluster configuration."""
         return self.cluster.plan
 
     def _stand_on(self, ground: Ground) -> None:
@@ -206,9 +204,9 @@ class World:
     # --- running operations -------------------------------------------------------------------------------
 
     def start(self, operation: Operation, because: tuple[int, ...]) -> None:
-        """Start an operation, unless an equal one is running, and take it as far as it goes without waiting.
+        """Start an operation and run it until it waits.
 
-        One whose node is gone, known or found just now, is carried by nobody.
+        Nothing is started if an equal operation is running, or if the operation's node turns out to be down.
         """
         if operation in self.by_operation:
             return
@@ -228,7 +226,7 @@ class World:
         self.proceed(running, None)
 
     def _is_held(self, running: Running, flight: Flight | None, answer: Any) -> bool:
-        """Whether the operation's node is frozen: what has come due goes on when it thaws."""
+        """If the operation's node is frozen, defer the operation until it thaws and return True."""
         host = running.operation.host
         if host is None or not self.cluster.nodes[host].frozen:
             return False
@@ -236,7 +234,7 @@ class World:
         return True
 
     def step(self, until: int) -> bool:
-        """Settle the next thing that comes due; False where nothing does until then."""
+        """Process the next due effect. Return False if none is due up to `until`."""
         if not self.clock.advance(until):
             return False
         flight = self._next() if len(self.clock.ready) > 1 else self.clock.ready[0]
@@ -247,7 +245,7 @@ class World:
         return True
 
     def land(self, flight: Flight) -> None:
-        """An effect that took time has come due: its operation goes on."""
+        """Complete a due effect and resume its operation."""
         running = flight.running
         lander = self._interpreter.landings.get(type(flight.effect))
         answer = flight.answer if lander is None else self._surviving(running, lander, flight)
@@ -255,7 +253,7 @@ class World:
             self.proceed(running, answer)
 
     def _next(self) -> Flight:
-        """The next of what is due: in the order in which it was scheduled, unless a choice says otherwise."""
+        """Pick the next due effect: in scheduling order, unless a choice overrides that."""
         ready = sorted(self.clock.ready, key=in_order)
         tied, subject = ties.tied(self, [flight.running.operation for flight in ready])
         if len(tied) == 1:
@@ -263,11 +261,11 @@ class World:
         return ready[tied[self.choices.first(subject, [ready[each] for each in tied], self)]]
 
     def touches(self, operation: Operation) -> frozenset[str]:
-        """What an operation may read or change when it goes on; operations that share nothing have no order."""
+        """Return what an operation may read or change when it resumes. Disjoint footprints are independent."""
         return operation.touches(self) if hasattr(operation, "touches") else self.everything_at(operation.host)
 
     def everything_at(self, node: str | None) -> frozenset[str]:
-        """The cluster, all resources, and the registry of a node."""
+        """Return the footprint of the cluster, all resources and one node's registry."""
         if self._everything[0] is not self.plan:
             self._everything = self.plan, {}
         known = self._everything[1]
@@ -277,11 +275,11 @@ class World:
         return known[node]
 
     def everything(self) -> frozenset[str]:
-        """The cluster, all resources, and the registries of all nodes."""
+        """Return the footprint of the cluster, all resources and all registries."""
         return frozenset().union(*(self.everything_at(node) for node in self.plan.nodes))
 
     def proceed(self, running: Running, answer: Any) -> None:
-        """Send an operation its answer, and perform what it asks for until something takes time."""
+        """Send an operation its answer, and handle its effects until one has to wait."""
         if self._is_held(running, None, answer):
             return
         send, performers = running.generator.send, self._interpreter.performers
@@ -296,7 +294,7 @@ class World:
             except UnreachableError as gone:
                 self._notice(gone)
                 return
-            if effect is effects.LOOK and not self.disk.reports:  # what is asked most
+            if effect is effects.LOOK and not self.disk.reports:  # fast path for the most frequent effect
                 answer = self.cluster
                 continue
             answer = self._surviving(running, performers[type(effect)], effect)
@@ -304,7 +302,7 @@ class World:
                 return
 
     def _surviving(self, running: Running, act: Callable[[World, Running, Any], Any], effect: Any) -> Any:
-        """Do it; a node found gone by it has crashed, and it is tried on what is left, if its operation is."""
+        """Call a handler. If it finds a node dead, process the crash and retry, unless the operation died."""
         while True:
             try:
                 answer = act(self, running, effect)
@@ -318,12 +316,12 @@ class World:
         return answer
 
     def end(self, running: Running) -> None:
-        """The operation is over."""
+        """Remove a finished operation and notify the listeners."""
         self._forget(running)
         self._notice(Ended(running.operation))
 
     def about(self, subject: str) -> tuple[Running, ...]:
-        """The operations on this subject, in the order in which they were started."""
+        """Return the operations on this subject, in start order."""
         return tuple(map(self.running.__getitem__, self._by_subject.get(subject, ())))
 
     def _forget(self, running: Running) -> None:
@@ -335,7 +333,7 @@ class World:
             self._by_subject[subject] = tuple(filter(running.number.__ne__, all_of))
 
     def kill(self, doomed: Callable[[Operation], bool], subject: str | None = None) -> None:
-        """Stop sending to these operations, of all or of those on one subject: for them, that is the crash."""
+        """Kill the operations that match `doomed`, optionally only on one subject. This models a crash."""
         for running in tuple(self.running.values()) if subject is None else self.about(subject):
             if doomed(running.operation):
                 self.clock.cancel(running.number)
@@ -345,7 +343,7 @@ class World:
                 self._notice(Killed(running.number))
 
     def is_news(self, gone: UnreachableError) -> bool:
-        """Whether nobody has found out yet that the node, or its service, is gone."""
+        """Return whether the loss of the node or its service has not been processed yet."""
         known = self.cluster.nodes[gone.node]
         return known.state is not NodeState.DOWN if gone.service else known.system
 
@@ -353,13 +351,13 @@ class World:
         self._interpreter.notices[type(met)](self, met)
 
     def _nobody_answers(self, operation: Operation) -> None:
-        """Whoever waits for the operation, since a command started it, is told that its node is gone."""
+        """If a command started the operation, fail the command because the node is unavailable."""
         command = getattr(operation, "command", None)
         if command is not None:
             self.reply(command, Win32.HOST_NODE_NOT_AVAILABLE)
 
     def reply(self, command: int, error: Win32 | None) -> None:
-        """An operation that a command started has ended; whoever waits for it goes on."""
+        """Store the result of an operation started by a command, and wake the operations that wait for it."""
         self.replies[command] = error
         waiting = (self.clock.flights.under(kind) for kind in (AwaitReply, AwaitUpdate, AwaitListing))
         for flight in (each for flights in waiting for each in flights):
@@ -369,19 +367,19 @@ class World:
     # --- recording ----------------------------------------------------------------------------------------
 
     def emit(self, kind: type[events.AnyEvent], node: str | None, because: tuple[int, ...] = (), **fields: Any) -> int:
-        """Record an event at this instant; its id."""
+        """Record an event at this instant and return its id."""
         return self.recorder.emit(kind, self.clock.now, node, because, fields)
 
     def report(self, running: Running, kind: type[events.AnyEvent], node: str | None, **fields: Any) -> int:
-        """Record an event that an operation causes: the cause of its next one."""
+        """Record an event caused by an operation, and make it the cause of the operation's next event."""
         event = self.recorder.emit(kind, self.clock.now, node, running.because, fields)
         running.because = (event,)
         return event
 
     def log_event(self, node: str, because: tuple[int, ...], source: str, number: int, text: str) -> int:
-        """An entry in the node's event log, stamped by its own clock; the id of the event.
+        """Add an entry to the node's event log, stamped by the node's clock. Return the event id.
 
-        The cluster service's own entries bear the name that its generation gives itself there.
+        Entries of the Cluster service get the source name of the simulated Windows version.
         """
         if source == SOURCE:
             source = GENERATIONS[self.plan.profile].log_source
@@ -393,7 +391,7 @@ class World:
         return recorded
 
     def changed(self, cluster: Cluster, because: tuple[int, ...] = ()) -> None:
-        """The cluster's state is this now; whoever waited for it goes on. `because`: why, for a beat that finds it."""
+        """Set the cluster state and wake its waiters. `because` is the cause for a beat that detects the change."""
         if cluster.view is not self.cluster.view and cluster.votes.lots != self.cluster.votes.lots:
             cluster = self.with_lots_drawn(cluster)
         before, self.cluster = self.cluster, cluster
@@ -410,13 +408,13 @@ class World:
                 self.beats.find(flight, cluster, because)
 
     def with_lots_drawn(self, cluster: Cluster) -> Cluster:
-        """The cluster as chance has it where one of several nodes has no vote."""
+        """Return the cluster after choosing which of several candidate nodes has no vote."""
         lots = cluster.votes.lots
         drawn = self.choices.without_vote(lots, cluster, self) if lots else 0
         return state.without_vote(cluster, lots[drawn]) if drawn else cluster
 
     def _pass(self, flight: Flight, cluster: Cluster, beats: int) -> None:
-        """So many beats have passed at which the cluster was this, before what they count changes."""
+        """Deliver a batch of beats that elapsed in state `cluster`, before the counted state changes."""
         if beats:
             self.clock.cancel(flight.running.number)
             self.proceed(flight.running, effects.Passed(cluster, beats, due=False))
@@ -424,29 +422,29 @@ class World:
     # --- times --------------------------------------------------------------------------------------------
 
     def draw(self, subject: str, span: Span) -> int:
-        """A length of time: itself, or a choice within its window."""
+        """Return a fixed duration, or choose one within a window."""
         return self.choices.between(subject, span.low, span.high) if isinstance(span, Window) else span
 
     def counted(self, node: str | None, length: int) -> int:
-        """How long it truly takes until the node's clock has counted so long."""
+        """Convert a duration on the node's clock to true time."""
         return self.plan.clock(node).takes(length)
 
     def begin_beats(self, timer: str, subject: str, node: str | None, stated: int | None = None) -> None:
-        """From now on the node has beats of this timer, at an interval of so many microseconds or as the plan says."""
+        """Start a beat series on the node. The interval is `stated` microseconds, or taken from the plan."""
         interval = self.draw(f"{timer}/{subject}", self.plan.timing[timer]) if stated is None else stated
         for flight in self.clock.flights.under((timer, subject)):
             self._pass(flight, self.cluster, self.beats.passed_by_now(flight))
         self.beats.begin((timer, subject), self.counted(node, interval))
 
     def fly(self, running: Running, effect: Any, length: int) -> object:
-        """Let an effect take so long."""
+        """Schedule an effect to complete after `length`."""
         flight = Flight(running, effect)
         flight.length = length
         self.clock.launch(flight)
         return IN_FLIGHT
 
     def park(self, running: Running, effect: Any, condition: conditions.Condition | None = None) -> object:
-        """Let an effect wait until it is woken."""
+        """Suspend an effect until it is woken."""
         flight = Flight(running, effect)
         flight.parked, flight.condition = True, condition
         self.clock.launch(flight)
@@ -454,7 +452,7 @@ class World:
 
 
 def _changed(before: Cluster, after: Cluster) -> list[object]:
-    """The parts of a cluster's state that may not be the same any more, by the names that conditions give them."""
+    """Return the parts of the cluster state that may have changed, named as in `Condition.reads`."""
     parts = [ANY_CHANGE]
     same = before.nodes is after.nodes and before.plan is after.plan
     if not same or replace(before, groups=after.groups, resources=after.resources) != after:

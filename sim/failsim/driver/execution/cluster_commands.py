@@ -1,7 +1,6 @@
-"""Commands to the cluster: what cluster.exe, the cmdlets and `net` ask for, and what it answers and starts.
+"""Execution of cluster commands: the requests of cluster.exe, the cluster cmdlets and `net`.
 
-Sources: facts 14-22 (checkpoint control codes), 118-126; where an error's number is not documented it is marked as
-         assumed there.
+Sources:  facts 14-22 (checkpoint control codes), 118-126. Undocumented error codes are marked as assumed there.
 """
 
 from __future__ import annotations
@@ -85,9 +84,9 @@ class ChangeList(Operation, frozen=True):
 
 
 class Answer(Struct):
-    """What the cluster says to a request: an error, or what it waits for and what there is to read.
+    """The cluster's response to a request: an error, or the output and the condition to wait for.
 
-    `node`: the one that it pauses or resumes, and the state that it has from then on.
+    `node`: the node to pause or resume, and its new state.
     """
 
     error: Win32 | None = None
@@ -104,7 +103,7 @@ class Answer(Struct):
 
 
 def ask(world: World, index: int, command: Command, node: str) -> Asked:
-    """Answer a request to the cluster, and start what it asks for."""
+    """Record a cluster command and its response, and start the operations that it requests."""
     request = command.request
     answer = answer_to(world, node, command)
     number = record_command(
@@ -221,7 +220,7 @@ def _resource(world: World, request: OnResource, shell: Shell) -> Answer:
             if seen.state is State.OFFLINE_PENDING:
                 return Answer(Win32.INVALID_STATE)
             if cluster.is_paused(owner) and seen.state is not State.ONLINE:
-                return Answer(Win32.SHARING_PAUSED)  # as its group's (CMRP 3.1.4.1.70; the number is assumed)
+                return Answer(Win32.SHARING_PAUSED)  # as for a group (CMRP 3.1.4.1.70; error code assumed)
             if not all(cluster.may_host(owner, each) for each in (name, *cluster.all_dependencies(name))):
                 return Answer(Win32.NODE_CANT_HOST_RESOURCE)
             _want(world, (name, *cluster.all_dependencies(name)), wanted=True)
@@ -229,9 +228,9 @@ def _resource(world: World, request: OnResource, shell: Shell) -> Answer:
         case ResourceVerb.OFFLINE:
             if seen.state is State.ONLINE_PENDING:
                 return Answer(Win32.INVALID_STATE)
-            _want(world, (name,), wanted=False)  # of its dependents nothing says so (fact 156)
+            _want(world, (name,), wanted=False)  # not documented for its dependents (fact 156)
             if seen.state is State.FAILED:
-                return Answer(Win32.RESOURCE_FAILED)  # nobody brings it online again (CMRP 3.1.4.1.19)
+                return Answer(Win32.RESOURCE_FAILED)  # it will not be restarted (CMRP 3.1.4.1.19)
             return _until_settled(request, name, State.OFFLINE, (TakeOffline(owner, name),))
         case ResourceVerb.FAIL:
             if seen.state is not State.ONLINE:
@@ -261,7 +260,7 @@ def _list(world: World, request: AddCheckpoints | RemoveCheckpoints) -> Answer:
     if not world.cluster.answers(owner):
         return Answer(Win32.HOST_NODE_NOT_AVAILABLE)
     if adds and world.plan.resources[name].type is ResourceType.PHYSICAL_DISK:
-        # It would lie on what it is to be restored for (fact 22: a candidate; assumed for every disk).
+        # The image would be stored on the disk that needs it (fact 22: a candidate; assumed for every disk).
         return Answer(Win32.INVALID_OPERATION_ON_QUORUM)
     listed = {each.key for each in database.listed(world.plan, world.database.root, name)}
     keys = []
@@ -269,7 +268,7 @@ def _list(world: World, request: AddCheckpoints | RemoveCheckpoints) -> Answer:
         if text.startswith("\\"):  # "no leading backslash or the call fails" (fact 15; the number is assumed)
             return Answer(Win32.INVALID_PARAMETER)
         key = KeyPath.parse(text.rstrip("\\"))
-        if database.ROOT.covers(key):  # to be changed through the cluster's own API (fact 23; assumed)
+        if database.ROOT.covers(key):  # must be changed through the cluster API (fact 23; assumed)
             return Answer(Win32.INVALID_PARAMETER)
         if adds and key in listed:
             return Answer(Win32.ALREADY_EXISTS)
@@ -310,7 +309,7 @@ def _group(world: World, request: OnGroup, shell: Shell) -> Answer:
 
 
 def _online_elsewhere(world: World, request: OnGroup, name: str) -> Answer:
-    """`/online:NODE`: the group goes there, and all of it comes online there."""
+    """Handle `/online:NODE`: move the group to the node and bring all its resources online."""
     answer = _move(world, request, name)
     if answer.error is None:
         _want(world, world.plan.groups[name].resources, wanted=True)
@@ -366,9 +365,9 @@ def _node(world: World, here: str, request: OnNode, shell: Shell) -> Answer:
 
 
 def _drain(world: World, name: str, request: OnNode) -> Answer:
-    """The groups of a node that is paused go to others (page of Suspend-ClusterNode, 2012 on).
+    """Move the groups off a node that is being paused (Suspend-ClusterNode documentation, 2012 and later).
 
-    Assumed: the node takes nothing new while they are, and a group that can go nowhere stays.
+    Assumed: the node accepts no groups meanwhile, and a group with no possible target stays.
     """
     mine = [group for group, seen in world.cluster.groups.items() if seen.owner == name and not seen.moving]
     moves = [_move(world, OnGroup(GroupVerb.MOVE, group, request.to), group) for group in mine]
@@ -378,7 +377,7 @@ def _drain(world: World, name: str, request: OnNode) -> Answer:
 
 
 def _returning(world: World, name: str, failback: Failback) -> tuple[Operation, ...]:
-    """What brings the groups back that were drained from the node (fact 160); without -Failback none (assumed)."""
+    """Return the operations that fail back drained groups (fact 160); none without -Failback (assumed)."""
     cluster, found = world.cluster, list[Operation]()
     for group in cluster.nodes[name].drained if failback is not Failback.NO else ():
         seen = cluster.groups.get(group)
@@ -393,7 +392,7 @@ def _returning(world: World, name: str, failback: Failback) -> tuple[Operation, 
 
 
 def _cluster_service(world: World, here: str, request: OnNode, shell: Shell) -> Answer:
-    """`net start|stop clussvc`, on the node itself or, by a cluster command, on another."""
+    """Handle `net start|stop clussvc` on this node, or the equivalent cluster command for another."""
     name = request.node or here
     seen = world.cluster.nodes[name]
     if not world.cluster.nodes[here].system or not seen.system:
@@ -410,7 +409,7 @@ def _cluster_service(world: World, here: str, request: OnNode, shell: Shell) -> 
                 return Answer(condition=started, wait=request.wait)
         if seen.state is not NodeState.DOWN:
             return Answer(Win32.SERVICE_ALREADY_RUNNING)
-        if seen.evicted:  # it has to be installed anew (MSDN clusnode-evict); the number is assumed
+        if seen.evicted:  # it must be reinstalled (MSDN clusnode-evict); the error code is assumed
             return Answer(Win32.SERVICE_DISABLED)
         start_service(world, name, ())
         output = f"The {CLUSTER_SERVICE} service is starting." if shell is Shell.NET else ""
@@ -425,9 +424,9 @@ def _cluster_service(world: World, here: str, request: OnNode, shell: Shell) -> 
 
 
 def _costs_quorum(cluster: Cluster, name: str) -> bool:
-    """Whether the others would have no quorum without the node: "not permitted" (fact 163; the number is assumed).
+    """Return whether stopping the node would lose quorum, which is "not permitted" (fact 163; error code assumed).
 
-    The last node is stopped all the same (assumed: nobody is left to be below quorum).
+    The last node can be stopped (assumed: no node is left to be below quorum).
     """
     members = tuple(node for node in cluster.members() if node != name)
     if not members or not cluster.counts_votes or name not in cluster.view.members:
@@ -437,7 +436,7 @@ def _costs_quorum(cluster: Cluster, name: str) -> bool:
 
 
 def _event_log(world: World, here: str, request: ReadEventLog) -> Answer:
-    """What the event logs say; each node keeps its own (assumed: replication of cluster events is not modelled)."""
+    """List event log entries. Each node has its own log (assumed: event replication is not modelled)."""
     nodes = request.nodes or (here,)
     if not all(world.cluster.nodes[node].system for node in (here, *nodes)):
         return Answer(Win32.RPC_S_SERVER_UNAVAILABLE)
@@ -448,9 +447,9 @@ def _event_log(world: World, here: str, request: ReadEventLog) -> Answer:
 
 
 def _service(world: World, node: str, request: OnService, shell: Shell) -> Answer:
-    """The service itself, behind the cluster's back (KB 188674; facts 53, 140).
+    """Control a service directly, bypassing the cluster (KB 188674; facts 53, 140).
 
-    The cmdlets say nothing, and are content where the service is already as they want it; `net` is not.
+    Unlike `net`, the cmdlets print nothing and succeed if the service is already in the requested state.
     """
     node = request.node or node
     if not world.cluster.nodes[node].system:
@@ -494,6 +493,6 @@ def _stop_by_hand(world: World, node: str, name: str) -> Answer:
 
 
 def _hosted(world: World, node: str, name: str) -> bool:
-    """Whether the cluster runs the resource's process on the node."""
+    """Return whether the cluster runs the resource's process on the node."""
     seen = world.cluster.resources.get(name)
     return seen is not None and seen.process and world.cluster.owner(name) == node

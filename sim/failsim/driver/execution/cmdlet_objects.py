@@ -1,6 +1,6 @@
-"""What a script reads of a cluster and its registries: the objects that cmdlets hand on, with their properties.
+"""The objects that read-only cmdlets return to a script: registry keys, resources, groups and nodes.
 
-Sources:  the pages of the cmdlets (fact 123); the names of states are those of the enumerations (facts 58-60).
+Sources:  the cmdlet documentation (fact 123); state names come from the enumerations (facts 58-60).
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ from failsim.shells.protocol import Answer, Thing
 
 
 def look(world: World, node: str, command: Command) -> Answer:
-    """What a command that only reads says and hands on, typed on this node."""
+    """Run a read-only command on `node`, and return its output and objects."""
     command, astray = with_nodes(world, node, command)
     if astray:
         return Answer(1, Win32.BAD_NETPATH.title, f"ERROR: {Win32.BAD_NETPATH.text}")
@@ -62,7 +62,7 @@ def _keys(world: World, node: str, request: RegistryRequest) -> tuple[Thing, ...
 
 
 def keys_of(request: RegistryRequest, root: KeyTree) -> tuple[Thing, ...]:
-    """The keys that a query finds in a registry that stands as `root` does."""
+    """Return an object for each key that the query finds in `root`."""
     if not isinstance(request, QueryKey):
         return ()
     key = request.target.key
@@ -79,7 +79,7 @@ def keys_of(request: RegistryRequest, root: KeyTree) -> tuple[Thing, ...]:
 
 
 def _key(key: KeyPath, tree: KeyTree) -> Thing:
-    """A key: its path, its values by name, and the names of the keys below."""
+    """Return a key object: its path, its values by name, and the names of its subkeys."""
     values = {
         "Path": str(key),
         "Values": dict(tree.values.items()),
@@ -133,7 +133,7 @@ def _of_cluster(world: World, request: Any) -> tuple[Thing, ...]:
 
 
 def resource(cluster: Cluster, name: str) -> Thing:
-    """A resource as `Get-ClusterResource` hands it on."""
+    """Return a resource as `Get-ClusterResource` does."""
     planned, owner = cluster.plan.resources[name], cluster.owner(name)
     properties = {
         "Name": name,
@@ -147,7 +147,7 @@ def resource(cluster: Cluster, name: str) -> Thing:
 
 
 def group(cluster: Cluster, name: str) -> Thing:
-    """A group as `Get-ClusterGroup` hands it on."""
+    """Return a group as `Get-ClusterGroup` does."""
     # The enumeration has PartialOnline where the tools print two words.
     state = listings.group_word(cluster, name).replace("Partially Online", "PartialOnline")
     owner = Thing("ClusterNode", {"Name": cluster.groups[name].owner})
@@ -155,7 +155,7 @@ def group(cluster: Cluster, name: str) -> Thing:
 
 
 def node(cluster: Cluster, name: str) -> Thing:
-    """A node as `Get-ClusterNode` hands it on."""
+    """Return a node as `Get-ClusterNode` does."""
     weight = int(name not in cluster.plan.quorum.without_vote)
     properties = {
         "Name": name,

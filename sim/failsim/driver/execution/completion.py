@@ -1,4 +1,4 @@
-"""What a typed command goes on to do once it was answered: make its writes, and wait for what it waits for."""
+"""Completion of an accepted command: make its remaining writes and wait for its result."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from failsim.scenario.model import App
 
 
 class MakeEdit(Struct, frozen=True):
-    """The writes of one call of a command; answered whether the node is still there to make them."""
+    """Effect: make the writes of one API call. Returns False if the node is down or the update fails."""
 
     node: str
     call: tuple[Edit, ...]
@@ -29,27 +29,27 @@ class MakeEdit(Struct, frozen=True):
 
 
 class AwaitUntil(Struct, frozen=True):
-    """Answered True when the condition holds, False at that time, None where it held only while others went on."""
+    """Effect: wait for a condition. Returns True if it holds, False at `time`, None if it held only briefly."""
 
     condition: Condition
     time: int
 
 
 class Conclude(Struct, frozen=True):
-    """A command that waited has ended."""
+    """Effect: record the result of a command that waited."""
 
     asked: Asked
     in_time: bool
 
 
 class Finish(Struct, frozen=True):
-    """The step has completed: what follows it may start."""
+    """Effect: mark the step as completed, so that the next one can start."""
 
     index: int
 
 
 def carry_out(asked: Asked, index: int) -> Op[None]:
-    """Make the writes of a command of this step, and wait for what it waits for."""
+    """Make the remaining writes of a command of step `index`, and wait until the command finishes."""
     if asked.update is not None and not (yield AwaitUpdate(asked.update, asked.command, asked.shell)):
         return
     for call in calls(asked.edits):
@@ -61,7 +61,7 @@ def carry_out(asked: Asked, index: int) -> Op[None]:
         if asked.condition is not None:
             in_time = None
         while in_time is None and asked.condition is not None:
-            # A group that has just arrived is not settled: whoever brings it online goes on in the same instant.
+            # A group that has just moved is not settled: it starts to come online in the same instant.
             in_time = yield AwaitUntil(asked.condition, asked.until)
         if asked.replies:
             yield from asked.await_replies()

@@ -1,7 +1,7 @@
-"""What a registry command would change, read off a tree.
+"""Pure functions that compute the writes of a registry command from a key tree.
 
-Nothing is changed here. A command that cannot succeed has the writes that it intended and the documented error;
-deleting a key is one write for each value and key that vanishes, creating missing parents is none.
+A failing command yields its intended writes and the documented error. Deleting a key counts as one write per deleted
+value and key. Creating missing parent keys does not count as a write.
 
 Sources:  reg.exe: facts 108 to 111; the registry provider: fact 116.
 Assumed:  the texts of the registry provider's errors.
@@ -50,10 +50,10 @@ def outcome(
     file: RunFile | RegFile | None = None,
     look: Callable[[Target], KeyTree] | None = None,
 ) -> Outcome:
-    """What the command does to a registry that stands as `root` does (HKEY_LOCAL_MACHINE).
+    """Return the outcome of the command on `root` (HKEY_LOCAL_MACHINE).
 
-    `file`: what the file holds that it names, where the run has written one.
-    `look` answers with the root under which another key that it names stands: perhaps on another node.
+    `file`: the contents of the file that the command names, if this run has written it.
+    `look`: returns the root for another key that the command names, which may be on another node.
     """
     elsewhere = (lambda _: root) if look is None else look
     match request:
@@ -100,7 +100,7 @@ def _create(request: CreateKey, shell: Shell, root: KeyTree) -> Outcome:
     if tree is not None and not request.may_exist:
         return failed(shell, edits, Win32.ALREADY_EXISTS, "A key in this path already exists.")
     if tree is not None and key.names and shell is Shell.POWERSHELL and not request.opens:
-        # New-Item -Force makes a key that is there anew: what was in it is gone (PowerShell issue 5444).
+        # New-Item -Force re-creates an existing key, which deletes its contents (PowerShell issue 5444).
         anew = (Edit(each.change, each.key, each.name, each.value, gone=key) for each in edits)
         return done(shell, (*tuple(vanishing(key, tree))[:-1], *anew))
     if not request.parents and key.names and root.at(key.parent) is None:
@@ -125,7 +125,7 @@ def _set(request: SetValue, shell: Shell, root: KeyTree) -> Outcome:
 
 
 def _as_before(value: Value, before: Value) -> Value:
-    """The data in the type of what it replaces, if it fits: as the registry provider of PowerShell converts it."""
+    """Convert the data to the type of the old value if it fits, as PowerShell's registry provider does."""
     data = value.plain()
     match before.type:
         case Type.SZ:
@@ -163,7 +163,7 @@ def _import(request: ImportFile, root: KeyTree, file: RunFile | RegFile | None) 
 
 
 def _file_edits(file: RegFile, root: KeyTree) -> Iterator[Edit]:
-    """The writes of a `.reg` file, in its order; what it only repeats is written all the same."""
+    """Yield the writes of a `.reg` file in order, including those that set a value to its current data."""
     for entry, following in zip_longest(file.entries, file.entries[1:]):
         match entry:
             case RegSet(key=key, name=name, value=value):
@@ -187,9 +187,9 @@ def _file_edits(file: RegFile, root: KeyTree) -> Iterator[Edit]:
 
 
 def _differences(root: KeyTree, key: KeyPath, tree: KeyTree, *, keep: bool) -> Iterator[Edit]:
-    """The writes that turn what stands at `key` into `tree`; `keep`: nothing that is only here is deleted.
+    """Yield the writes that turn the tree at `key` into `tree`. With `keep`, nothing is deleted.
 
-    A new key with values is none: the first of them creates it, as a missing parent.
+    A new key with values needs no write of its own: its first value creates it as a missing parent.
     """
     here = root.at(key)
     if here is None and not tree.values:
@@ -245,7 +245,7 @@ def _copy(request: CopyKey, root: KeyTree, source: KeyTree) -> Outcome:
 
 
 def _copy_value(request: CopyValue, root: KeyTree, source: KeyTree) -> Outcome:
-    """Rename, copy or move one value; a value that is there already stands in the way of a new name only."""
+    """Rename, copy or move one value. Only a rename fails if the target value exists."""
     here, there = source.at(request.source.key), root.at(request.target.key)
     value = None if here is None else here.value(request.name)
     goes = (Edit(Change.DELETE, request.source.key, request.name),) if request.moves else ()
@@ -259,12 +259,12 @@ def _copy_value(request: CopyValue, root: KeyTree, source: KeyTree) -> Outcome:
     if renames and there.value(request.new_name) is not None and upcase(request.name) != upcase(request.new_name):
         return failed(Shell.POWERSHELL, edits, Win32.ALREADY_EXISTS, "The property already exists.")
     if renames and upcase(request.name) == upcase(request.new_name):
-        edits = (*goes, edits[0])  # only its letters change: the new one must stand last
+        edits = (*goes, edits[0])  # only the case changes, so delete first
     return done(Shell.POWERSHELL, edits)
 
 
 def _clear_value(request: ClearValue, shell: Shell, root: KeyTree) -> Outcome:
-    """The data becomes that of a value which has just been made: no text, no bytes, 0."""
+    """Reset a value to the default for its type: empty text, no bytes or 0."""
     key = request.target.key
     tree = root.at(key)
     value = None if tree is None else tree.value(request.name)
@@ -288,7 +288,7 @@ def _emptied(value: Value) -> Value:
 
 
 def _copy_item(request: CopyItem, root: KeyTree, source: KeyTree) -> Outcome:
-    """Copy, move or rename a key. Into a key that is there: below it, under its own name (as items go into folders)."""
+    """Copy, move or rename a key. A key copied or moved to an existing key becomes its subkey, as with folders."""
     old, new = request.source.key, request.target.key
     tree = source.at(old)
     goes = tuple(vanishing(old, EMPTY if tree is None else tree)) if request.moves else ()

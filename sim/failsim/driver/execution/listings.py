@@ -1,7 +1,7 @@
-"""What cluster.exe and the cmdlets print: status, properties, owners, checkpoints, and what a command has begun.
+"""Text output of cluster.exe and the cmdlets: status, properties, owners, checkpoints and progress messages.
 
-Sources:  the words of states (facts 58-60, 119); what each switch displays (facts 118-121, TechNet cc785087).
-Assumed:  the tables' form, which no document gives; `0x` beside the numbers of cluster.exe's properties.
+Sources:  state names (facts 58-60, 119); the output of each switch (facts 118-121, TechNet cc785087).
+Assumed:  the table layout, which is undocumented; the `0x` form beside numeric properties in cluster.exe.
 """
 
 from __future__ import annotations
@@ -32,11 +32,11 @@ from failsim.registry import KeyTree, Type, Value
 from failsim.shells.safe_patterns import simple_wildcard
 
 WIDTHS = {"Resource": 20, "Group": 20, "Node": 15}
-"""How wide columns are at least."""
+"""Minimum column widths."""
 
 
 def table(headers: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
-    """Rows under headers, each column as wide as its widest entry."""
+    """Format rows under headers, each column as wide as its widest entry."""
     return _table(tuple(headers), *map(tuple, rows))
 
 
@@ -51,7 +51,7 @@ def _table(headers: tuple[str, ...], *listed: tuple[str, ...]) -> str:
 
 
 def group_word(cluster: Cluster, group: str) -> str:
-    """Group status words (TechNet cc783967; fact 119)."""
+    """Return the group's status as the tools print it (TechNet cc783967; fact 119)."""
     states = {cluster.resources[each].state for each in cluster.plan.groups[group].resources}
     if not states or states <= {State.OFFLINE, State.FAILED}:
         return "Offline"
@@ -62,7 +62,6 @@ def group_word(cluster: Cluster, group: str) -> str:
 
 
 def resources(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
-    """The status of resources."""
     plan = cluster.plan.resources
     if shell is Shell.POWERSHELL:
         rows = [(name, cluster.resources[name].state, plan[name].group, plan[name].type) for name in names]
@@ -72,7 +71,6 @@ def resources(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
 
 
 def groups(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
-    """The status of groups."""
     if shell is Shell.POWERSHELL:
         rows = [(name, cluster.groups[name].owner, group_word(cluster, name)) for name in names]
         return table(("Name", "OwnerNode", "State"), rows)
@@ -81,7 +79,6 @@ def groups(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
 
 
 def nodes(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
-    """The status of nodes, with their numbers."""
     numbers = {node: str(number) for number, node in enumerate(cluster.plan.nodes, 1)}
     if shell is Shell.POWERSHELL:
         return table(("Name", "ID", "State"), [(name, numbers[name], cluster.nodes[name].state) for name in names])
@@ -89,7 +86,7 @@ def nodes(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
 
 
 def event_log(entries: Iterable[events.EventLog], starts_at: int) -> str:
-    """Entries of event logs, stamped by the clocks of their nodes; `starts_at`: the time of day when time started."""
+    """Format event log entries with their nodes' timestamps. `starts_at` is the time of day at time 0."""
     rows = []
     for each in entries:
         seconds = (starts_at + each.stamp) // 1_000_000 % 86_400
@@ -99,7 +96,7 @@ def event_log(entries: Iterable[events.EventLog], starts_at: int) -> str:
 
 
 def begun(shell: Shell, request: object) -> str:
-    """What cluster.exe says when the cluster has accepted a command, before anything has come of it."""
+    """Return the message that cluster.exe prints as soon as a command is accepted."""
     match request:
         case OnResource(verb=verb, resource=str(name)) if shell is Shell.CLUSTER:
             return _RESOURCE_WORDS.get(verb, "").format(name)
@@ -118,16 +115,16 @@ _GROUP_WORDS = {
     GroupVerb.OFFLINE: "Taking group '{}' offline...",
     GroupVerb.MOVE: "Moving group '{}'...",
 }
-"""What cluster.exe says first (general knowledge: assumed)."""
+"""Progress messages of cluster.exe (general knowledge: assumed)."""
 
 
 # --- lists --------------------------------------------------------------------------------------------------
 
 
 def of_resource(cluster: Cluster, shell: Shell, request: OnResource, root: KeyTree) -> str:
-    """What a resource has: its status, owners, dependencies, checkpoints or properties; without a name, all have.
+    """List the status, owners, dependencies, checkpoints or properties of one resource, or of all if none is named.
 
-    `root`: HKEY_LOCAL_MACHINE with the cluster database below it.
+    `root`: HKEY_LOCAL_MACHINE including the cluster database.
     """
     names = tuple(cluster.resources) if request.resource is None else (request.resource,)
     match request.verb:
@@ -163,12 +160,12 @@ def _checkpoints(plan: ClusterPlan, root: KeyTree, names: Iterable[str], pattern
 
 
 def wildcard(pattern: str) -> re.Pattern[str]:
-    """`*` and `?`, whatever the case."""
+    """Compile a case-insensitive pattern with `*` and `?`."""
     return re.compile(simple_wildcard(pattern), re.IGNORECASE)
 
 
 def of_group(cluster: Cluster, shell: Shell, request: OnGroup) -> str:
-    """What a group has: its status (or that of those which a node owns), preferred owners, properties."""
+    """List a group's preferred owners, properties or status. The status can be filtered by owner node."""
     names = tuple(cluster.groups) if request.group is None else (request.group,)
     match request.verb:
         case GroupVerb.STATUS:
@@ -188,7 +185,7 @@ def of_group(cluster: Cluster, shell: Shell, request: OnGroup) -> str:
 
 
 def of_node(cluster: Cluster, shell: Shell, request: OnNode, names: Sequence[str]) -> str:
-    """What a node has: its status, its properties; networks are not modelled, so it has no interfaces to list."""
+    """List a node's status or properties. Networks are not modelled, so it has no interfaces."""
     match request.verb:
         case NodeVerb.STATUS if request.columns:
             shown = ([node_property(cluster, name, each) for each in request.columns] for name in names)
@@ -201,7 +198,7 @@ def of_node(cluster: Cluster, shell: Shell, request: OnNode, names: Sequence[str
 
 
 def node_property(cluster: Cluster, node: str, name: str) -> str:
-    """A property of a node, as it is shown (MSDN nodes-nodeweight, nodes-dynamicweight)."""
+    """Format a node property (MSDN nodes-nodeweight, nodes-dynamicweight)."""
     match name:
         case "Name":
             return node
@@ -216,7 +213,6 @@ def node_property(cluster: Cluster, node: str, name: str) -> str:
 
 
 def cluster_property(cluster: Cluster, name: str) -> str:
-    """A property of the cluster, as it is shown."""
     quorum = cluster.plan.quorum
     match name:
         case "Name":
@@ -230,7 +226,7 @@ def cluster_property(cluster: Cluster, name: str) -> str:
 
 
 def stored(plan: ClusterPlan, root: KeyTree, name: str, *, common: bool) -> dict[str, Value]:
-    """The properties of a resource as the cluster database has them."""
+    """Return a resource's properties from the cluster database."""
     tree = root.at(database.parameter_key(plan, name, common=common))
     if tree is None:
         return {}
@@ -241,7 +237,7 @@ def stored(plan: ClusterPlan, root: KeyTree, name: str, *, common: bool) -> dict
 
 
 def _defaults(plan: ClusterPlan, default: Callable[[ClusterPlan, str], int], names: Iterable[str]) -> dict[str, Value]:
-    """Common properties where nobody has set them."""
+    """Return the default values of the common properties."""
     numbers = {name: Value.dword(default(plan, name)) for name in names}
     return {"Description": Value.sz(""), **numbers}
 
@@ -260,7 +256,7 @@ def _properties(shell: Shell, kind: str, found: Iterable[tuple[str, dict[str, Va
 
 
 LETTERS: dict[int, str] = {Type.SZ: "S", Type.EXPAND_SZ: "X", Type.DWORD: "D", Type.QWORD: "U", Type.MULTI_SZ: "M"}
-"""What cluster.exe writes in front of a property for its format; bytes are B."""
+"""The type letter that cluster.exe prints before a property. Binary data is B."""
 
 
 def _data(value: Value, *, hexadecimal: bool = False) -> str:
@@ -270,18 +266,18 @@ def _data(value: Value, *, hexadecimal: bool = False) -> str:
     return plain if isinstance(plain, str) else value.show()
 
 
-# --- what has come of it ------------------------------------------------------------------------------------
+# --- results ------------------------------------------------------------------------------------------------
 
 
 def settled(cluster: Cluster, shell: Shell, request: OnResource | OnGroup) -> str:
-    """What a command that waited says in the end: the status as it stands; nothing of what was deleted meanwhile."""
+    """Return the status that a command prints after waiting. Objects deleted meanwhile are omitted."""
     if isinstance(request, OnResource):
         return resources(cluster, shell, [name for name in (request.resource,) if name in cluster.resources])
     return groups(cluster, shell, [name for name in (request.group,) if name in cluster.groups])
 
 
 def of_cluster(plan: ClusterPlan, request: OnCluster) -> str:
-    """`cluster /version`, `cluster /list`: the generation that is simulated, and the one cluster there is."""
+    """List the cluster's name (`cluster /list`), quorum, or simulated version (`cluster /version`)."""
     if request.verb is ClusterVerb.LIST:
         return table(("Cluster Name",), [(NAME,)])
     if request.verb is ClusterVerb.QUORUM:
@@ -292,11 +288,11 @@ def of_cluster(plan: ClusterPlan, request: OnCluster) -> str:
 
 
 NAME = PLACEHOLDER
-"""What the cluster is called: the scenario language gives it no name."""
+"""The cluster's name, which a scenario cannot set."""
 
 
 def service(shell: Shell, name: str, *, runs: bool) -> str:
-    """A service as `sc query` and `Get-Service` show it (general knowledge: assumed)."""
+    """Format a service as `sc query` and `Get-Service` do (general knowledge: assumed)."""
     if shell is Shell.POWERSHELL:
         return table(("Status", "Name"), [("Running" if runs else "Stopped", name)])
     state = "4  RUNNING" if runs else "1  STOPPED"

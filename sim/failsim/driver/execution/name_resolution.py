@@ -1,4 +1,4 @@
-"""What a name leads to at this moment: of a file, and of a machine."""
+"""Resolution of file and machine names against the current cluster state."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from failsim.registry import RegFile
 from failsim.shells.filesystem import Disks, RunFile, registry_file
 
 OnFile = ImportFile | ExportKey | SaveKey | RestoreKey
-"""What reads a file, or writes one."""
+"""Requests that read or write a file."""
 
 
 def disks(world: World) -> Disks:
-    """All files as they are now, and the machines to which names lead."""
+    """Return the current virtual file system, including the owners of network names and clustered disks."""
     clustered = {}
     for name, planned in world.plan.resources.items():
         letter = _LETTER.search(name) if planned.type is ResourceType.PHYSICAL_DISK else None
@@ -30,11 +30,11 @@ def disks(world: World) -> Disks:
 
 
 _LETTER = re.compile(r"(?:\A|[ (])([A-Z])(?::\W*)?\Z")
-"""How a disk is named by its letter: `Disk S:` (assumed)."""
+"""Matches the drive letter in a disk resource's name, as in `Disk S:` (assumed)."""
 
 
 def leads(world: World) -> dict[str, str]:
-    """The node that each network name means now: the owner of its group, while the name is online (fact 191)."""
+    """Map each online network name to the owner node of its group (fact 191)."""
     resources = world.cluster.resources
     names = world.plan.network_names.items()
     online = ((name, each) for name, each in names if each in resources and resources[each].state is State.ONLINE)
@@ -42,7 +42,7 @@ def leads(world: World) -> dict[str, str]:
 
 
 def with_nodes(world: World, node: str, command: Command) -> tuple[Command, bool]:
-    """The command with nodes in place of network names; whether one of them leads nowhere, and this node stands in."""
+    """Replace network names by nodes. Also return whether a name was unresolved; `node` is used for those."""
     named = (getattr(command.request, field, None) for field in KEYS)
     virtual = {each.node for each in named if each is not None and each.node not in (None, *world.plan.nodes)}
     if not virtual:
@@ -61,10 +61,10 @@ KEYS = ("target", "source", "left", "right")
 
 
 def opened(world: World, node: str, request: OnFile) -> tuple[OnFile, RunFile | RegFile | None, str]:
-    """What the run has written into the file that a command names on this node, if it has.
+    """Look up the file that a command names on `node`, among those written during the run.
 
-    The request comes back without what lies beside the scenario where that was deleted. The text: on which other node
-    the file lies, which is not on this one.
+    Return the request (without the contents of the scenario's own file if that was deleted), the file or None, and the
+    name of the other node that has the file if this node does not.
     """
     there, content = disks(world), getattr(request, "content", None)
     place = there.known(request.file, node, beside=content is not None)

@@ -1,8 +1,8 @@
-"""What `reg query`, `reg compare` and their cmdlets print of a registry.
+"""Output of `reg query`, `reg compare` and the equivalent cmdlets.
 
 Sources:  TechNet cc742028, cc742038 (fact 110).
-Assumed:  the form of the lines that a comparison prints (its marks =, < and > are documented), the words after a
-          search and its exit status 1 where nothing matches, `*` and `?` as the pattern's wildcards.
+Assumed:  the line format of a comparison (the marks =, < and > are documented); the summary of a search, and exit code
+          1 if nothing matches; `*` and `?` as wildcards.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from failsim.shells.safe_patterns import simple_wildcard
 
 
 def compare(request: CompareKeys, left_root: KeyTree, right_root: KeyTree) -> Outcome:
-    """What two keys have in common, and what not."""
+    """List the matches and differences between two keys."""
     left, right = left_root.at(request.left.key), right_root.at(request.right.key)
     if left is None or right is None:
         return failed(Shell.REG, (), Win32.FILE_NOT_FOUND)
@@ -33,7 +33,7 @@ def compare(request: CompareKeys, left_root: KeyTree, right_root: KeyTree) -> Ou
 
 
 def _compared(request: CompareKeys, left: KeyTree, right: KeyTree) -> Iterator[tuple[bool, str]]:
-    """Each value and key of either side: whether it is the same on both, and its line."""
+    """Yield (is equal, output line) for each value and key on either side."""
     pairs: list[tuple[tuple[str, ...], KeyTree, KeyTree]] = [((), left, right)]
     while pairs:
         names, one, other = pairs.pop(0)
@@ -69,7 +69,7 @@ def _value_line(mark: str, key: str, name: str, value: Value | None) -> str:
 
 
 def _either(one: Iterable[tuple[str, object]], other: Iterable[tuple[str, object]]) -> list[str]:
-    """The names of both sides, each once as Windows compares them, in order."""
+    """Return the sorted union of both sides' names, compared as Windows does."""
     found = {upcase(name): name for name, _ in (*other, *one)}
     return [found[folded] for folded in sorted(found)]
 
@@ -80,7 +80,7 @@ def _shown(target: Target) -> str:
 
 
 def query(request: QueryKey, root: KeyTree) -> Outcome:
-    """A key's values, and the keys below it."""
+    """List a key's values and subkeys."""
     shell = request.shell
     tree = root.at(request.target.key)
     if tree is not None and request.name == "" and tree.value("") is None and shell is Shell.REG:
@@ -117,14 +117,14 @@ def query(request: QueryKey, root: KeyTree) -> Outcome:
 
 
 def _names_key(request: QueryKey, name: str) -> bool:
-    """Whether a key below is listed for its own sake."""
+    """Return whether a subkey is listed even if none of its values is."""
     if request.search is None:
         return request.name is None
     return request.search.keys and not request.search.types and _matches(request.search, name)
 
 
 def _listed(request: QueryKey, name: str, value: Value) -> bool:
-    """Whether a value is listed."""
+    """Return whether a value passes the query's filters."""
     if request.name is not None and upcase(name) != upcase(request.name):
         return False
     search = request.search
@@ -137,7 +137,7 @@ def _listed(request: QueryKey, name: str, value: Value) -> bool:
     shown = [_data_text(request, value)]
     plain = value.plain()
     if isinstance(plain, int):
-        shown.append(str(plain))  # a number is found in either form (assumed)
+        shown.append(str(plain))  # a number matches in hex or decimal (assumed)
     return search.data and any(_matches(search, text) for text in shown)
 
 
@@ -148,7 +148,7 @@ def _matches(search: Search, text: str) -> bool:
 
 
 def _data_text(request: QueryKey, value: Value) -> str:
-    """A value's data as the tool shows it: reg.exe numbers as `0x50`, bytes as `0102FF`, texts joined by `/se`."""
+    """Format data as the tool does. reg.exe prints numbers as `0x50`, bytes as `0102FF`, lists joined by `/se`."""
     reg = request.shell is Shell.REG
     match value.plain():
         case int(number):

@@ -1,6 +1,6 @@
-"""Commands on a registry: what reg.exe, the registry cmdlets and applications change, and what refuses them.
+r"""Execution of registry commands from reg.exe, the registry cmdlets and applications.
 
-Also those that set a resource's parameters, which are writes below `HKLM\\Cluster`.
+This includes setting resource parameters, which writes below `HKLM\Cluster`.
 
 Sources: facts 33-35, 95-97, 104.
 """
@@ -32,7 +32,7 @@ from failsim.scenario.model import App, Do
 
 
 def begin_edits(world: World, index: int, act: Do | App, command: Command) -> Asked:
-    """Answer a registry command: record it, and hand back the writes that it makes."""
+    """Record and start a registry command. The result lists the writes that remain to be made."""
     node = node_for(world, act, command)
     command, astray = with_nodes(world, node, command)
     target = getattr(command.request, "target", None)
@@ -61,7 +61,7 @@ def begin_edits(world: World, index: int, act: Do | App, command: Command) -> As
 
 
 def _begun(world: World, command: Command, asked: Asked, found: Outcome, by: str) -> Asked:
-    """What the command does at once, and what is left of it."""
+    """Make the command's immediate changes, and return the remaining work."""
     number, node = asked.command, asked.node
     if found.file is not None:
         world.files = disks(world).having(getattr(command.request, "file"), node, found.file).files  # noqa: B009
@@ -85,7 +85,7 @@ def _begun(world: World, command: Command, asked: Asked, found: Outcome, by: str
 
 
 def outcome_of(world: World, node: str, act: Do | App, command: Command) -> Outcome:
-    """What the command does, or why the node, the process or the registry refuses."""
+    """Return the command's outcome, including a refusal by the node, the process or the registry."""
     request, shell = command.request, command.shell
     if isinstance(request, SetParameters):
         return _parameters(world, node, request)
@@ -113,7 +113,7 @@ def outcome_of(world: World, node: str, act: Do | App, command: Command) -> Outc
 
 
 def _everything(world: World, node: str) -> KeyTree:
-    """HKEY_LOCAL_MACHINE as a file of keys finds it: with the cluster database, where that is loaded."""
+    """Return HKEY_LOCAL_MACHINE as a `.reg` import sees it: with the cluster database, if that is loaded."""
     root = world.machines[node].registry.root
     loaded = world.database.hive(node).root.at(database.ROOT) if world.cluster.is_up(node) else None
     return root if loaded is None else root.with_key(database.ROOT, loaded)
@@ -124,7 +124,7 @@ def _root_of(world: World, node: str, other: Target) -> KeyTree:
 
 
 def _unreachable(world: World, typed: str, request: Any) -> Win32 | None:
-    """Whether a key that the command names is on a machine that does not run, or that this node does not reach."""
+    """Return an error if the command names a key on a machine that is down or unreachable from `typed`."""
     named = (getattr(request, name, None) for name in KEYS)
     nodes = [each.node for each in named if each is not None and each.node]
     gone = any(not world.cluster.nodes[node].system or not world.cluster.connected(typed, node) for node in nodes)
@@ -143,7 +143,7 @@ def _refused(world: World, node: str, act: Do | App, target: Any) -> Win32 | Non
         if seen is not None and seen.hung:
             return Win32.SERVICE_REQUEST_TIMEOUT
     if target is not None and database.ROOT.covers(target.key) and not world.cluster.is_up(node):
-        # The hive is not loaded, and nobody creates a direct child of HKEY_LOCAL_MACHINE (fact 96).
+        # The hive is not loaded, and a direct child of HKEY_LOCAL_MACHINE cannot be created (fact 96).
         return Win32.INVALID_PARAMETER
     in_database = target is not None and database.ROOT.covers(target.key)
     if in_database and isinstance(act, App) and not world.cluster.reaches_quorum(node):
@@ -152,7 +152,7 @@ def _refused(world: World, node: str, act: Do | App, target: Any) -> Win32 | Non
 
 
 def _limits(registry: Registry, edits: tuple[Edit, ...]) -> Win32 | None:
-    """Whether the registry's limits allow the writes: keys on a copy, as what is refused changes nothing."""
+    """Return an error if the writes exceed the registry's limits. `registry` is a scratch copy."""
     for edit in edits:
         try:
             if edit.change is not events.Change.DELETE:

@@ -1,10 +1,9 @@
-"""A command that is typed: where, whether it is over or goes on, and what it says when it ends.
+"""Shared handling of commands: the node they run on, their events, and their final output and exit code.
 
-What it does is in `failsim.driver.execution.registry_commands` and `failsim.driver.execution.cluster_commands`. A command is judged
-against the state at that instant: what it cannot do is answered with the documented error and leaves no trace but the
-writes that it intended. Those that wait are concluded later.
+`registry_commands` and `cluster_commands` check a command against the state at the instant it is issued. A rejected
+command gets the documented error and leaves only a record of its intended writes. Commands that wait conclude later.
 
-Sources: facts 118-126; where an error's number is not documented it is marked as assumed there.
+Sources:  facts 118-126. Undocumented error codes are marked as assumed there.
 """
 
 from __future__ import annotations
@@ -31,11 +30,11 @@ from failsim.scenario.model import App, Do
 
 
 class Asked(Struct, frozen=True):
-    """What a typed command came to. `command` is the id of its event.
+    """An issued command and its remaining work. `command` is the id of its event.
 
-    `edits`: writes still to be made on `node`, after the first. `update`: the global update that it has sent; it goes
-    on when that is over. `wait` None: it has returned; else it waits for `condition`, not beyond the time `until`, and
-    for `replies` of the operations that it started.
+    `edits`: the writes still to be made on `node`. `update`: the ticket of a global update that it waits for.
+    `wait`: None if it has returned. Otherwise it waits for `condition`, up to the time `until`, and for the `replies`
+    of the operations that it started.
     """
 
     command: int
@@ -58,7 +57,7 @@ class Asked(Struct, frozen=True):
 
 
 def node_for(world: World, act: Do | App, command: Command) -> str:
-    """The node on which a command is typed: by the step, else the first that can take it."""
+    """Return the node on which a command runs: the step's node, or else the first suitable one."""
     if isinstance(act, App):
         return owner_of(world, act.resource)
     if act.node is not None:
@@ -70,12 +69,12 @@ def node_for(world: World, act: Do | App, command: Command) -> str:
 
 
 def owner_of(world: World, resource: str) -> str:
-    """The node that owns the resource's group; of one that was deleted, the first node listed."""
+    """Return the resource's owner node, or the first node if the resource was deleted."""
     return world.cluster.owner(resource) if resource in world.cluster.resources else world.plan.nodes[0]
 
 
 def no_cluster(world: World, node: str) -> Win32 | None:
-    """Why cluster.exe on this node reaches no cluster, if it does not."""
+    """Return the error if cluster.exe on this node cannot reach the cluster."""
     if world.cluster.nodes[node].frozen:
         return Win32.TIMEOUT
     if not world.cluster.nodes[node].system:
@@ -97,15 +96,12 @@ def record_command(
     output: str,
     edits: tuple[Edit, ...],
 ) -> int:
-    """Record a command of this step and what it says at once; if it failed, the writes that it intended as well.
-
-    Answers the id of the command's event.
-    """
+    """Record a command and its immediate output, and its intended writes if it failed. Return the event id."""
     playing = world.scripts.get(index)
     if playing is not None:
         playing.told(status, error, output)
     label = world.steps[index].label or (None if playing is None else playing.label)
-    # What somebody else types (`may:`) has no label.
+    # Commands from `may:` have no label.
     of_procedure = label is not None and world.recorder.ledger.begin.expect.changes is not None
     number = world.emit(
         events.Command,
@@ -126,7 +122,7 @@ def record_command(
 
 
 def conclude(world: World, running: Running, asked: Asked, in_time: bool) -> None:
-    """A command that waited has ended: what it says now, and its exit status."""
+    """Record the final output and exit code of a command that waited."""
     errors = [world.replies.pop(reply) for reply in asked.replies]
     error = next((each for each in errors if each is not None), None)
     if not in_time:
@@ -136,13 +132,13 @@ def conclude(world: World, running: Running, asked: Asked, in_time: bool) -> Non
         reached = world.cluster.state_of(asked.resource) is asked.wanted
         error = None if reached else Win32.RESOURCE_FAILED
     elif error is None and not _has_started(world, asked):
-        error = Win32.PROCESS_ABORTED  # it could neither join nor form, or is in quarantine (the number is assumed)
+        error = Win32.PROCESS_ABORTED  # it could neither join nor form, or is quarantined (error code assumed)
     output = _concluded(world, asked) if error is None else complaint(asked.shell, error)
     _complete(world, running, asked.command, asked.node, asked.shell, error, output)
 
 
 def refuse(world: World, running: Running, command: int, shell: Shell, error: Win32) -> None:
-    """A command that was accepted comes to nothing after all: what it says now, and its exit status."""
+    """Record that an accepted command failed later."""
     node = world.recorder.typed_on[command]
     _complete(world, running, command, node, shell, error, complaint(shell, error))
 
@@ -150,7 +146,7 @@ def refuse(world: World, running: Running, command: int, shell: Shell, error: Wi
 def _complete(
     world: World, running: Running, command: int, node: str, shell: Shell, error: Win32 | None, output: str
 ) -> None:
-    """Record how a command ends, and tell the script that typed it, if one did."""
+    """Record the command's result, and pass it to the script that issued it, if any."""
     status = 0 if error is None else status_of(shell, error)
     code = None if error is None else error_code(error)
     world.report(running, events.Completed, node, command=command, status=status, error=code, output=output)
@@ -160,8 +156,7 @@ def _complete(
 
 
 def status_of(shell: Shell, error: Win32) -> int:
-    # cluster.exe's exit status is the Win32 code (assumed: fact 122); a cmdlet that throws leaves 1; net 2.
-    # That of sc.exe is the Win32 code as well.
+    # cluster.exe (assumed: fact 122) and sc.exe exit with the Win32 code, net with 2, a failing cmdlet with 1.
     return {Shell.CLUSTER: error.value, Shell.SC: error.value, Shell.NET: 2}.get(shell, 1)
 
 
@@ -172,7 +167,7 @@ def complaint(shell: Shell, error: Win32) -> str:
 
 
 def _has_started(world: World, asked: Asked) -> bool:
-    """Whether the cluster service that the command started, if it did, is up."""
+    """Return False if the command was to start a Cluster service that is not up."""
     match asked.request:
         case OnNode(verb=NodeVerb.START, node=node):
             return world.cluster.is_up(node or asked.node)
@@ -180,7 +175,7 @@ def _has_started(world: World, asked: Asked) -> bool:
 
 
 def _concluded(world: World, asked: Asked) -> str:
-    """What a command says when what it waited for has come to pass."""
+    """Return the output of a command whose wait succeeded."""
     match asked.request:
         case OnNode() if asked.shell is Shell.NET:
             return net_word(CLUSTER_SERVICE, asked.request.verb is NodeVerb.START)
@@ -190,9 +185,9 @@ def _concluded(world: World, asked: Asked) -> str:
 
 
 CLUSTER_SERVICE = "Cluster Service"
-"""The cluster service by the name that `net` shows."""
+"""The display name that `net` prints."""
 
 
 def net_word(service: str, started: bool) -> str:
-    """What `net start` and `net stop` say in the end (general knowledge: assumed)."""
+    """Return the final message of `net start` or `net stop` (general knowledge: assumed)."""
     return f"The {service} service was {'started' if started else 'stopped'} successfully."

@@ -1,9 +1,9 @@
-"""Scripts in progress: a shell asks for one thing after the other, and is told what came of it.
+"""Script execution: resume a script's interpreter, handle its request, and pass the result back.
 
-Each ask is an operation of its own, so that none keeps what the ones before were answered: a script's past is in its
-machine. Whoever runs on a node that loses power is gone.
+Each request is a separate operation, so no operation accumulates answers: a script's state is all in its interpreter.
+A script dies if its node loses power.
 
-Assumed:  from one command of a script to the next it takes `PAUSE`.
+Assumed:  `COMMAND_GAP` passes between two commands of a script.
 """
 
 from __future__ import annotations
@@ -35,35 +35,35 @@ from failsim.shells.protocol import Answer, Ask, Clock, End, Enter, Look, Note, 
 from failsim.shells.script_checks import watched
 
 PAUSE = 10_000
-"""Microseconds; so a loop that waits for a state without sleeping does not stand still."""
+"""Microseconds. It keeps time advancing in a loop that polls without sleeping."""
 
 
 class Begin(Struct, frozen=True):
-    """The step's script begins."""
+    """Effect: start the step's script."""
 
     index: int
 
 
 class Resume(Struct, frozen=True):
-    """The script goes on with what it was told last; answered with what it asks for."""
+    """Effect: resume the script with its last answer. Returns its next request."""
 
     index: int
 
 
 class EnterCommand(Struct, frozen=True):
-    """The command that the script asks for is typed; answered with what it started."""
+    """Effect: issue the command that the script requested. Returns the `IssuedCommand`."""
 
     index: int
 
 
 class Rest(Struct, frozen=True):
-    """Whoever types the script's commands takes the time for the next."""
+    """Effect: wait for the script's `pace`, the operator's delay between commands."""
 
     index: int
 
 
 class RunScript(Operation, frozen=True):
-    """One ask of the script of a step, and what comes of it."""
+    """The handling of one request from a step's script."""
 
     index: int
 
@@ -72,7 +72,7 @@ class RunScript(Operation, frozen=True):
         return str(self.index + 1)
 
     def touches(self, world: World) -> frozenset[str]:
-        """What it goes on to do is known once it has gone on: anything."""
+        """Return everything: the next request is unknown until the script resumes."""
         return world.everything()
 
     def run(self) -> Op[None]:
@@ -141,7 +141,7 @@ def _resume(world: World, running: Running, effect: Resume) -> Ask:
 
 
 def _interrupted(world: World, index: int) -> None:
-    """A script has gone with its node. That leaves a procedure half done; other scenarios say what they expect."""
+    """Note that a script died with its node, if it is a procedure. Other scenarios state their expectations."""
     playing, act = world.scripts[index], world.steps[index].act
     assert isinstance(act, Script)
     invariant, where = world.recorder.begin.expect.changes, Location(playing.machine.reached)
@@ -154,7 +154,7 @@ def _interrupted(world: World, index: int) -> None:
 
 
 def _answer_at_once(world: World, index: int, asked: Ask) -> Answer | None:
-    """The answer to an ask that takes no time and leaves no event; None for any other."""
+    """Answer a request that takes no time and records no event. Return None for other requests."""
     match asked:
         case Clock():
             return Answer(now=world.plan.starts_at + world.now)
@@ -171,11 +171,11 @@ def _note(world: World, index: int, entry: Entry) -> None:
 
 
 def _tell(world: World, running: Running, index: int, text: str, status: int, output: str) -> None:
-    """The script prints something: in the history a command that does."""
+    """Record the script's output as a command event."""
     playing = world.scripts[index]
     label = world.steps[index].label or playing.label
     fields = {"text": text, "by": events.OPERATOR, "step": index + 1, "label": label, "error": None}
-    status = int(status)  # one that a shell is unsure of is of a type of its own
+    status = int(status)  # an uncertain exit code has its own type
     world.report(running, events.Command, playing.node, status=status, output=output, **fields)
     world.recorder.ledger.locate(running.because[-1], Location(playing.machine.reached))
 

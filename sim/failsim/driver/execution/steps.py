@@ -1,6 +1,6 @@
-"""The steps of a scenario: operators who type, applications that write, faults that strike.
+"""Execution of a scenario's steps: operator commands, application writes and faults.
 
-A step is an operation like any other, but no node's: an operator whose node dies reads an error and goes on.
+A step is an operation without a host node: an operator whose node dies gets an error and continues.
 """
 
 from __future__ import annotations
@@ -41,32 +41,32 @@ from failsim.shells.environment import names_of
 
 
 class TakeUp(Struct, frozen=True):
-    """Answered with the step when its time has come."""
+    """Effect: wait for the step's start time. Returns the step."""
 
     index: int
 
 
 class Type(Struct, frozen=True):
-    """A command is typed on a node; answered with what it started: writes, something to wait for, or nothing."""
+    """Effect: issue one of the step's commands. Returns the `IssuedCommand`."""
 
     index: int
     command: int
 
 
 class Strike(Struct, frozen=True):
-    """The step's fault strikes; answered with what to wait for."""
+    """Effect: inject the step's fault. Returns a condition to wait for, or None."""
 
     index: int
 
 
 class Relieve(Struct, frozen=True):
-    """The step's fault ends."""
+    """Effect: end the step's fault."""
 
     index: int
 
 
 class Last(Struct, frozen=True):
-    """Answered when the step's fault has lasted its time."""
+    """Effect: wait for the duration of the step's fault."""
 
     index: int
 
@@ -104,15 +104,16 @@ class RunStep(Operation, frozen=True):
         yield Finish(self.index)
 
     def command(self, number: int) -> Op[None]:
-        """Type one command, make its writes, wait for what it waits for."""
+        """Issue one command and wait until it finishes."""
         asked = yield Type(self.index, number)
         assert isinstance(asked, Asked)
         yield from carry_out(asked, self.index)
 
     def touches(self, world: World) -> frozenset[str]:
-        """A registry command touches its node's registry and the resources whose keys it may be in, wherever they are.
+        """Return the step's footprint.
 
-        A command to the cluster touches the cluster and its resources, a fault everything.
+        Registry commands touch their nodes' registries and every checkpointed resource, on any node. Cluster commands
+        touch the cluster and its resources. A fault touches everything.
         """
         act = world.steps[self.index].act
         if isinstance(act, Do | App) and all(isinstance(each.request, RegistryRequest) for each in act.commands):
@@ -127,9 +128,9 @@ class RunStep(Operation, frozen=True):
         return world.everything()
 
     def sets_off(self, world: World) -> frozenset[str]:
-        """What the steps touch that follow at the same instant, and the resources that may get a checkpoint later.
+        """Return the footprint of the steps that follow at once, plus the resources that may get a checkpoint later.
 
-        What is written now will then be judged by how those resources were, and by which write was the last one.
+        A write made now is then judged by the state those resources were in, and by which write came last.
         """
         found = frozenset(f"resource {name}" for step in world.steps for name in _may_be_given_checkpoints(world, step))
         after = self.index + 1
@@ -140,7 +141,6 @@ class RunStep(Operation, frozen=True):
 
 
 def _may_be_given_checkpoints(world: World, step: Step) -> Iterable[str]:
-    """The resources for which the step may add checkpoints."""
     match step.act:
         case Do(commands=commands):
             return [each.request.resource for each in commands if isinstance(each.request, AddCheckpoints)]
@@ -150,13 +150,13 @@ def _may_be_given_checkpoints(world: World, step: Step) -> Iterable[str]:
 
 
 def _follows_at_once(step: Step) -> bool:
-    """Whether it may begin when the one before it ends."""
+    """Return whether the step can start in the instant in which the previous one ends."""
     when = step.when
     return isinstance(when, After) and (when.delay.low if isinstance(when.delay, Window) else when.delay) == 0
 
 
 def _machines(command: Command) -> tuple[str | None, ...]:
-    """The nodes whose registries the command names; None: the one on which it is typed."""
+    """Return the nodes whose registries the command names. None means the local node."""
     named = (getattr(command.request, name, None) for name in KEYS)
     return tuple(target.node for target in named if target is not None) or (None,)
 
@@ -198,7 +198,7 @@ def _type(world: World, running: Running, effect: Type) -> Asked:
 
 
 def _other_cluster(world: World, effect: Type) -> str:
-    """Why a command is not for the simulated cluster; empty: it is. The first name in any step is taken as its own."""
+    """Return why a command is for another cluster, or "". The first name in any step counts as this cluster."""
     act, names = world.steps[effect.index].act, names_of(world.plan)
     assert isinstance(act, Do)
     used = (each.cluster for step in world.steps if isinstance(step.act, Do) for each in step.act.commands)
@@ -207,7 +207,7 @@ def _other_cluster(world: World, effect: Type) -> str:
 
 
 def _is_followed(world: World, effect: Type) -> bool:
-    """Whether somebody types on when this command has returned; else nobody sees how long it waits by itself."""
+    """Return whether another command waits for this one. If not, its implicit wait is unobservable."""
     step, after = world.steps[effect.index], effect.index + 1
     if isinstance(step.act, Do) and effect.command + 1 < len(step.act.commands):
         return True

@@ -39,7 +39,7 @@ _UNKNOWN = Value.sz(NOT_COLLECTED)
 
 
 def settled(world: World, node: str, command: Command, root: KeyTree, run: Callable[[KeyTree], Outcome]) -> Outcome:
-    """The command's outcome, with `doubt` set where it touches what is not described. `run`: its outcome on a tree."""
+    """Return the outcome, with `doubt` set if it touches undescribed keys. `run` computes the outcome on a tree."""
     found, request = run(root), command.request
     if found.error is Win32.FILE_NOT_FOUND:
         unknown = _unknown_input(world, node, command)
@@ -62,7 +62,7 @@ def settled(world: World, node: str, command: Command, root: KeyTree, run: Calla
 
 
 def account(world: World, index: int, node: str, command: Command, doubt: tuple[Status, str, str]) -> None:
-    """Enter a command's assumption, or the reason why it is unresolved, in the run's account."""
+    """Add a command's assumption, or the reason why it is unresolved, to the run's account."""
     status, why, remedy = doubt
     location = Location(world.steps[index].place.line)
     playing = world.scripts.get(index)
@@ -74,7 +74,7 @@ def account(world: World, index: int, node: str, command: Command, doubt: tuple[
 
 
 def _needed(command: Command) -> KeyPath | None:
-    """The key that must exist for the command to write anything."""
+    """Return the key that must exist for the command to write anything."""
     match command.request:
         case SetValue(target=target) | CopyValue(target=target) | ExportKey(target=target) | SaveKey(target=target):
             return target.key
@@ -84,7 +84,7 @@ def _needed(command: Command) -> KeyPath | None:
 
 
 def _unknown_input(world: World, node: str, command: Command) -> tuple[Status, str, str] | None:
-    """Why the command is unresolved, if it deletes, replaces or copies something that is not described."""
+    """Return why the command is unresolved, if it deletes, replaces or copies something undescribed."""
     name: str | None
     match command.request:
         case DeleteValue(at, name) | ClearValue(at, name) | CopyValue(source=at, name=name):
@@ -124,7 +124,7 @@ def _is_left_out(world: World, node: str, key: KeyPath) -> bool:
 
 
 def _is_modelled(world: World, described: Described, key: KeyPath) -> bool:
-    """Whether the key is in the cluster database, or in a checkpoint of a hand-written scenario: those are complete."""
+    """Return whether the key is fully known: in the cluster database or a hand-written scenario's checkpoint."""
     if database.ROOT.covers(key):
         return True
     checkpoints = (top for resource in world.plan.resources.values() for top in resource.checkpoints)

@@ -1,4 +1,4 @@
-"""The writes that commands and applications make: on a node's registry, or as a change of the cluster database."""
+"""Applies the writes of commands and applications to a node's registry or to the cluster database."""
 
 from __future__ import annotations
 
@@ -13,11 +13,10 @@ from failsim.history import events
 
 
 def make(world: World, node: str, call: tuple[Edit, ...], command: int, by: str) -> int | None:
-    """Make the writes of one call, record them, and let the watches see it; or send them as a global update, and answer
-    its ticket.
+    """Apply and record the writes of one call and notify the watches, or send a global update and return its ticket.
 
-    `by`: an operator, or the process of a resource, which writes to the cluster database through the cluster's own
-    interface (KB 174070).
+    `by`: an operator, or a resource's process, which writes to the cluster database through the cluster API (KB
+    174070).
     """
     first = call[0]
     in_database = database.ROOT.covers(first.key)
