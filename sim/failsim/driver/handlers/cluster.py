@@ -1,4 +1,4 @@
-"""What the cluster's operations ask of the world: its state, looked at, waited for and changed, and the time of day.
+"""Effect handlers that read, await and change the cluster state, and handlers for timers.
 
 Units:   microseconds.
 """
@@ -40,7 +40,7 @@ def _sleep(world: World, running: Running, effect: effects.Sleep) -> object:
 
 
 def _await_beat(world: World, running: Running, effect: effects.AwaitBeat) -> object:
-    """Let the operation wait for the beat that finds its condition to hold."""
+    """Wait for the first beat at which the condition holds."""
     flight = Flight(running, effect)
     flight.series, flight.condition = (effect.timer, effect.subject), effect.condition
     flight.matters = effect.condition.holds(world.cluster)
@@ -124,12 +124,12 @@ def _pick_owner(world: World, _: Running, effect: effects.PickOwner) -> str:
 
 
 def pick_owner(world: World, group: str, nodes: tuple[str, ...]) -> str:
-    """One of the nodes, as chance has it."""
+    """Choose one of the nodes nondeterministically."""
     return nodes[world.choices.pick(f"owner/{group}", len(nodes))]
 
 
 def _may_bring(world: World, _: Running, effect: effects.MayBring) -> bool:
-    """Documents disagree (fact 158): it does, which undoes more, or it does not."""
+    """Choose either behavior, as the documents disagree (fact 158). The default, True, undoes more."""
     return world.choices.pick(f"brings-along/{effect.resource}", 2) == 0
 
 

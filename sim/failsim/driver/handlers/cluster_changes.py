@@ -1,8 +1,8 @@
-"""Changes of the cluster's setup while it runs, as they reach the world: the state, the database, the history.
+"""Reconfiguration of a running cluster: updates its state, its database and the history.
 
-The cluster database is what `failsim.cluster.database` says of the plan, so that what a change writes there is what
-differs. Each of those is a write of whoever typed the command; deleting a key is one for each value and key that goes.
-A change is one global update (fact 87): all of it at once, or none.
+`failsim.cluster.database` derives the database from the plan, so a change writes the difference between two plans. The
+writes are attributed to the command; deleting a key is one write per value and key. A change is a single atomic global
+update (fact 87).
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from failsim.registry import ChangeKind, KeyPath, KeyTree, diff
 
 
 def intended(world: World, change: Change, here: str) -> tuple[Edit, ...]:
-    """What a change would write, whether the cluster accepts it or not."""
+    """Return the writes of a change, whether or not the cluster accepts it."""
     before, after = world.cluster, change.applied(world.cluster, here)
     old, new = (database.described(each.plan, reconfiguration.members_of(each)) for each in (before, after))
     edits: list[Edit] = []
@@ -47,7 +47,6 @@ def intended(world: World, change: Change, here: str) -> tuple[Edit, ...]:
 
 
 def carry_out(world: World, change: Change, here: str, because: tuple[int, ...]) -> None:
-    """The cluster is as the change makes it."""
     before = world.cluster
     after = change.applied(before, here)
     for name in before.plan.resources:
@@ -58,13 +57,13 @@ def carry_out(world: World, change: Change, here: str, because: tuple[int, ...])
 
 
 def follow_up(world: World, change: object, because: tuple[int, ...]) -> None:
-    """What a change leads to once every member has it: an evicted node that runs leaves in order (fact 165)."""
+    """Act on a change once every member has it: an evicted node that is up leaves gracefully (fact 165)."""
     if isinstance(change, reconfiguration.EvictNode) and world.cluster.is_up(change.node):
         world.start(LeaveCluster(change.node, change.node), because)
 
 
 def _record_new(world: World, before: Cluster, because: tuple[int, ...]) -> None:
-    """Record what there is now, and where, that was not."""
+    """Record new and moved resources and new groups."""
     after = world.cluster
     for name, planned in after.plan.resources.items():
         was = before.plan.resources.get(name)
@@ -79,9 +78,9 @@ def _record_new(world: World, before: Cluster, because: tuple[int, ...]) -> None
 
 
 def adopt(world: World, node: str, because: tuple[int, ...]) -> None:
-    """The node has formed a cluster from its copy of the database, which may be another than was last agreed on.
+    """Reconfigure the cluster from the database of the node that formed it, which may differ from the last agreed one.
 
-    What that copy does not say is gone, what it says again is back; images lie as they were left.
+    Objects missing from that copy are removed, and deleted ones that it still lists return. Images are not changed.
     """
     databases, before = world.database, world.cluster
     old, new = databases.root, databases.copies[node].root
@@ -113,7 +112,7 @@ def adopt(world: World, node: str, because: tuple[int, ...]) -> None:
 def _record_checkpoints(
     world: World, before: ClusterPlan, one: KeyTree, other: KeyTree, because: tuple[int, ...], *, added: bool = False
 ) -> None:
-    """The checkpoints that one database lists and the other does not."""
+    """Record an event for each checkpoint that `one` lists and `other` does not."""
     kind: type[events.AnyEvent] = events.CheckpointAdded if added else events.CheckpointRemoved
     plan = world.plan if added else before
     for name in plan.resources:
@@ -126,7 +125,7 @@ def _record_checkpoints(
 
 
 def _delete(world: World, name: str, because: tuple[int, ...]) -> None:
-    """What goes with a resource: its operations, its checkpoints, and their files (fact 8)."""
+    """Delete a resource with its operations, its checkpoints and their files (fact 8)."""
     owner = world.cluster.owner(name)
     world.kill(lambda operation: _about(operation) == name)
     world.claims = {place: key for place, key in world.claims.items() if place[0] != name}

@@ -1,9 +1,9 @@
-"""What the quorum disk has of the cluster database: a checkpoint, and the log of the updates since.
+"""The cluster database on the quorum disk: a checkpoint and a log of later updates.
 
-Updates are logged only while a node is known to be down; a checkpoint is taken where it would say something new.
+Updates are logged only while a node is known to be down. A checkpoint is taken only if it would change something.
 
-Holds:    the disk has what the last checkpoint and the log say, and whoever forms a cluster gets that.
-Assumed:  that a checkpoint costs no time; that the interval counts from when the cluster formed.
+Holds:    a node that forms a cluster gets the last checkpoint plus the log.
+Assumed:  a checkpoint takes no time; the interval counts from when the cluster formed.
 Facts:    facts 85, 86.
 """
 
@@ -23,11 +23,11 @@ from failsim.history import events
 from failsim.registry import Win32
 
 INTERVAL = ("database_checkpoint", "quorum")
-"""The beats at which a checkpoint is due."""
+"""Name of the beat series for periodic checkpoints."""
 
 
 def begin(world: World) -> None:
-    """The cluster has formed when time starts: the quorum disk has its database."""
+    """Write the initial database to the quorum disk."""
     owner = world.plan.nodes[0]
     world.database.disk = world.database.root
     if world.cluster.counts_votes:
@@ -38,25 +38,25 @@ def begin(world: World) -> None:
 
 
 def is_logging(world: World) -> bool:
-    """Whether a node is down, and the others know it: only then are updates logged (fact 86)."""
+    """Return whether updates are logged, which is only while a node is known to be down (fact 86)."""
     cluster = world.cluster
     missing = [node for node in world.plan.nodes if node not in cluster.view.members]
     return not cluster.counts_votes and any(not cluster.nodes[node].evicted for node in missing)
 
 
 def goes_on(world: World, copy: Copy) -> bool:
-    """Whether the log, as its owner has written it, leads up to this copy."""
+    """Return whether the owner's log ends exactly at this copy."""
     log = world.disk.log
     return log is not None and quorum_log.last(log) == copy.sequence and world.database.disk == copy.root
 
 
 def checkpoint(world: World, trigger: str, because: tuple[int, ...]) -> None:
-    """The owner of the quorum disk takes a checkpoint of its copy, unless that would say nothing new."""
+    """Checkpoint the quorum owner's copy, unless the disk is up to date."""
     owner = world.cluster.quorum_owner
     if owner is None or world.cluster.counts_votes:
         return
     if world.database.underway is not None:
-        world.database.owed = trigger  # it holds no half of an update
+        world.database.owed = trigger  # a checkpoint never contains half an update
         return
     log, copy = world.disk.log, world.database.copies[owner]
     if log is not None and not log.records and goes_on(world, copy):
@@ -64,11 +64,11 @@ def checkpoint(world: World, trigger: str, because: tuple[int, ...]) -> None:
     try:
         checkpoint_of(world, owner, trigger, because)
     except UnreachableError:
-        return  # whoever next asks something of that node finds it out
+        return  # the next request to that node detects the crash
 
 
 def checkpoint_of(world: World, owner: str, trigger: str, because: tuple[int, ...]) -> Win32 | None:
-    """Take it, whatever it says; None, or why the disk refuses."""
+    """Take a checkpoint unconditionally. Return an error or None."""
     databases = world.database
     copy = databases.copies[owner]
     news = databases.disk != copy.root
@@ -84,17 +84,17 @@ def checkpoint_of(world: World, owner: str, trigger: str, because: tuple[int, ..
 
 
 class AwaitInterval(Struct, frozen=True):
-    """Answered when the next checkpoint at an interval is due."""
+    """Effect: wait until the next periodic checkpoint is due."""
 
 
 class TakeCheckpoint(Struct, frozen=True):
-    """Take a checkpoint; answered whether the quorum disk has the database now, or nobody is there to take one."""
+    """Effect: take a checkpoint. Returns True if the quorum disk is now up to date or has no owner."""
 
 
 class TakeCheckpoints(Operation, frozen=True):
-    """The quorum disk is behind: a checkpoint is taken when its time has come (CheckpointInterval; fact 85).
+    """Periodic checkpoints, until the quorum disk has caught up (CheckpointInterval; fact 85).
 
-    As long as the disk has all, a checkpoint would say nothing new, and none is simulated.
+    They are not simulated while the disk is up to date, because they would change nothing.
     """
 
     @property

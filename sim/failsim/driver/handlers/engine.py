@@ -1,4 +1,4 @@
-"""What the checkpoint engine asks of the world, images apart: lists, registry keys, watches, the log."""
+"""Effect handlers for the checkpoint engine: checkpoint lists, registry keys, watches and the event log."""
 
 from __future__ import annotations
 
@@ -77,7 +77,7 @@ def _read_base(world: World, running: Running, effect: engine.ReadBase) -> Any:
 def _keep_base(world: World, running: Running, effect: engine.KeepBase) -> None:
     node = host_of(running)
     registry, key = world.machines[node].registry, _base_key(world, effect.checkpoint)
-    with suppress(Win32Error):  # a key so deep that its base would be too deep: there is none, which is safe
+    with suppress(Win32Error):  # the base would be nested too deep; having no base is safe
         if effect.tree is not None:
             registry.create_key(key)
             registry.restore_key(key, effect.tree)
@@ -99,7 +99,7 @@ def _rearm(world: World, running: Running, effect: engine.Rearm) -> None:
     if watch is not None:
         try:
             world.machines[node].registry.rearm(watch)
-        except Win32Error:  # on a real node: somebody else has deleted the key
+        except Win32Error:  # on a live node: another process has deleted the key
             node_registries.end_watch(world, node, effect.checkpoint, running.because)
 
 

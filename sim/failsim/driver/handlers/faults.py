@@ -1,7 +1,7 @@
-"""Faults: what breaks, and what mends it, as changes of the world.
+"""Fault injection and recovery.
 
-Each is recorded first, so that what follows from it has a cause. A fault that finds nothing to break (a crash of
-a node that is down) is recorded and changes nothing.
+A fault is recorded first, so that its consequences have a cause. A fault with nothing to break, such as a crash of a
+node that is down, is recorded and changes nothing.
 """
 
 from __future__ import annotations
@@ -31,11 +31,11 @@ OPPOSITE = {
     FaultKind.SHARE_OFFLINE: FaultKind.SHARE_ONLINE,
     FaultKind.OPEN_KEY: FaultKind.CLOSE_KEY,
 }
-"""What ends a lasting fault; those of the disk that have none here are ended by `relieve`."""
+"""The fault that ends each lasting fault. `end_fault` handles those without an opposite."""
 
 
 def strike(world: World, fault: Fault, by: int = 0) -> Started | None:
-    """Make the fault; what its step has to wait for, if anything. `by`: how much slower, in microseconds."""
+    """Inject the fault and return the condition that its step waits for, if any. `by`: the slowdown in microseconds."""
     node = fault.node
     because = (world.emit(events.Fault, node, fault=fault.kind, parameters=_parameters(fault, by)),)
     match fault.kind:
@@ -65,7 +65,7 @@ def strike(world: World, fault: Fault, by: int = 0) -> Started | None:
         case FaultKind.SHARE_OFFLINE | FaultKind.SHARE_ONLINE:
             world.changed(replace(world.cluster, share_gone=fault.kind is FaultKind.SHARE_OFFLINE), because)
         case FaultKind.QUORUM_WRITE_ERROR | FaultKind.QUORUM_SLOW if world.cluster.counts_votes:
-            pass  # the disk is a witness, and what it has a copy of lies on every node
+            pass  # the disk is only a witness; every node has its data
         case FaultKind.QUORUM_ONLINE:
             world.disk.offline = world.disk.refuses = False
             world.disk.slower = 0
@@ -108,7 +108,7 @@ def strike(world: World, fault: Fault, by: int = 0) -> Started | None:
 
 
 def relieve(world: World, fault: Fault) -> None:
-    """End a fault that was to last for a time."""
+    """End a fault that has a duration."""
     opposite = OPPOSITE.get(fault.kind)
     if opposite is not None:
         strike(world, Fault(opposite, node=fault.node, key=fault.key, network=fault.network))
@@ -176,7 +176,7 @@ def _damage(world: World, file: str, because: tuple[int, ...]) -> None:
 
 
 def damage_database(world: World, name: str, because: tuple[int, ...]) -> None:
-    """The quorum log, or the checkpoint that it goes on from, does not read any more."""
+    """Corrupt the quorum log, or the checkpoint that it starts from."""
     log = world.disk.log
     file = name if log is None or name.lower() == quorum_log.LOG else log.checkpoint
     if world.disk.damage_database(file):
@@ -193,12 +193,12 @@ def _lose_disk(world: World, node: str, because: tuple[int, ...]) -> None:
 
 
 def _networks(world: World, fault: Fault) -> tuple[str, ...]:
-    """The networks that the fault is about: the one it names, or all."""
+    """Return the network that the fault names, or all networks."""
     return tuple(world.plan.networks) if fault.network is None else (fault.network,)
 
 
 def _cuts(world: World, fault: Fault) -> frozenset[Link]:
-    """The links between nodes on different sides; one way: those over which an earlier side would hear a later one."""
+    """Return the links between different sides. If one-way, only those from a later side to an earlier one."""
     sides = fault.between
     pairs = (
         (speaker, listener)
@@ -223,12 +223,12 @@ def _hold(world: World, node: str, key: KeyPath, *, opened: bool) -> None:
 
 
 def parameters(fault: Fault) -> dict[str, str]:
-    """What the scenario says of the fault, by its own names, beside kind and node."""
+    """Return the fault's parameters other than kind and node, as stated in the scenario."""
     return _parameters(fault, 0) | ({} if fault.by is None else {"by": _stated(fault.by)})
 
 
 def _parameters(fault: Fault, by: int) -> dict[str, str]:
-    """What the fault was told, by the scenario's names; `by` as it was drawn, `for` as it is stated."""
+    """Return the fault's parameters by their scenario keys: `by` as drawn, `for` as stated."""
     named = {
         "resource": fault.resource,
         "file": fault.file,

@@ -1,8 +1,8 @@
-"""The images of checkpoints on their way between a node and the quorum disk: saves, loads, and what is kept aside.
+"""Effect handlers that transfer checkpoint images between a node and the quorum disk: save, load and quarantine.
 
-Holds:   the version of a save is known when it starts; one that dies with its node leaves the store as it was or, on a
-         real disk, may have landed whole.
-Assumed: a node reaches the quorum disk by way of the disk's owner.
+Holds:    a save's version is known when it starts. A save that dies with its node leaves the store unchanged or, on a
+          live disk, may have been stored completely.
+Assumed:  a node reaches the quorum disk through the disk's owner.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ CHANGES = {
 
 
 class SaveOnChange(Operation, frozen=True):
-    """The engine's answer to a watch that fired."""
+    """The save that follows a watch notification."""
 
     checkpoint: Checkpoint
 
@@ -47,11 +47,10 @@ class SaveOnChange(Operation, frozen=True):
         yield from save_on_change(self.checkpoint, cluster.plan.policy)
 
     def touches(self, world: World) -> frozenset[str]:
-        """The resource whose checkpoint it saves."""
         return frozenset({f"resource {self.checkpoint.resource}"})
 
     def sets_off(self, world: World) -> frozenset[str]:
-        """Whoever waits for its end goes on; and but for `overwrite` the node notes in its registry what it saved."""
+        """Include waiters for this save and, except with `overwrite`, the registry that keeps the base."""
         if any(
             each.effect.resource == self.checkpoint.resource for each in world.clock.flights.under(engine.AwaitSaves)
         ):
@@ -60,7 +59,7 @@ class SaveOnChange(Operation, frozen=True):
 
 
 def _abandon_saves(world: World, killed: Killed) -> None:
-    """A save in flight dies with its node: the store holds what it held, or, on a real disk, all of it landed."""
+    """Drop the save of a killed operation, or record it if it reached a live disk completely."""
     save = world.saves.pop(killed.number, None)
     if save is None:
         return
@@ -74,14 +73,13 @@ def _abandon_saves(world: World, killed: Killed) -> None:
 
 
 def _said_of(save: Save, version: int) -> dict[str, Any]:
-    """What events say of a save."""
     checkpoint = save.checkpoint
     common = {"resource": checkpoint.resource, "key": checkpoint.key, "version": version}
     return {**common, "trigger": save.trigger, "save": save.event}
 
 
 def _let_go(world: World, ended: Ended) -> None:
-    """The save that an operation waits for, before it saves itself, may have been this one."""
+    """Wake the operations that were waiting for this save before they save themselves."""
     if type(ended.operation) is not SaveOnChange:
         return
     for flight in world.clock.flights.under(engine.AwaitSaves):
@@ -97,7 +95,7 @@ def _is_saving(world: World, resource: str, node: str | None) -> bool:
 
 
 def _transfer(world: World, running: Running, effect: Any, timer: str, checkpoint: Checkpoint) -> object:
-    """Let an effect take its turn at the quorum disk; a disk that is gone answers at once."""
+    """Queue an effect for the quorum disk. An offline disk answers at once."""
     flight = Flight(running, effect)
     if not world.disk.offline:
         subject = f"{timer}/{checkpoint.resource}/{database.file_number(checkpoint)}"
@@ -108,9 +106,9 @@ def _transfer(world: World, running: Running, effect: Any, timer: str, checkpoin
 
 
 def _cut_off(world: World, running: Running) -> Win32 | None:
-    """Why a node does not reach the quorum disk: it does so by way of the disk's owner (assumed: through its share).
+    """Return the error if the node cannot reach the quorum disk through its owner (assumed: through a share).
 
-    Where the images are kept with the database, a majority of the votes has to be in touch for a change (assumed).
+    If images are stored with the database, a change needs contact with a majority of the votes (assumed).
     """
     cluster, host = world.cluster, host_of(running)
     if not cluster.counts_votes:
@@ -119,9 +117,9 @@ def _cut_off(world: World, running: Running) -> Win32 | None:
 
 
 def _saved_apart(world: World, running: Running, effect: engine.SaveImage) -> Win32 | None:
-    """Why the store refuses a save of a node that goes on as if no others had taken the disk; None for all others.
+    """Return the error for a save by a split-off node that does not know the disk has a new owner, else None.
 
-    It lands under a tenure that has ended, and whoever believed to own the disk by it learns that in this instant.
+    The save arrives under an expired tenure, and the former owner learns of its loss in the same instant.
     """
     node = host_of(running)
     owner = world.cluster.nodes[node].view.owner
@@ -148,7 +146,7 @@ def _image_saved(world: World, running: Running, flight: Flight) -> Win32 | None
     error = _saved_apart(world, running, effect)
     if error is None:
         error = _cut_off(world, running) or world.disk.save(checkpoint, effect.tree, host_of(running))
-    del world.saves[running.number]  # only now: a node that dies in it leaves a save that may have landed
+    del world.saves[running.number]  # not earlier: if the node dies above, the save may have been stored
     if error is None:
         if world.cluster.counts_votes:
             world.changed(state.recorded(world.cluster, world.cluster.touched(host_of(running))))

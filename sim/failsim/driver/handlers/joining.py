@@ -1,4 +1,4 @@
-"""The cluster database of a node that joins or forms: whose copy it takes, and what it says where there is none.
+"""Effect handlers that load the cluster database when a node joins or forms a cluster.
 
 Facts:    facts 42, 43, 83, 84, 88; KB 217147.
 """
@@ -21,7 +21,7 @@ LOG_MISSING = 1147
 
 def _join(world: World, running: Running, effect: effects.JoinDatabase) -> object:
     if world.database.underway is not None:
-        return world.park(running, effect)  # who joins has the whole of it, or is told of it
+        return world.park(running, effect)  # a joining node must not miss part of an update
     cluster = world.cluster
     members = [node for node in cluster.members() if cluster.connected(effect.node, node)]
     sponsor = cluster.quorum_owner if cluster.quorum_owner in members else members[0] if members else None
@@ -63,7 +63,7 @@ def _load(world: World, running: Running, node: str, sponsor: str | None, copy: 
 
 
 def _log_unusable(world: World, running: Running, node: str, unusable: Unusable) -> None:
-    """Why the cluster is formed from the node's own CLUSDB (events by facts 42, 43; their texts shortened)."""
+    """Log why the cluster forms from the node's own CLUSDB (events from facts 42, 43; texts shortened)."""
     event_id, text = {
         Unusable.MISSING: (LOG_MISSING, r"The quorum log file Q:\MSCS\quolog.log could not be found."),
         Unusable.LOG: (

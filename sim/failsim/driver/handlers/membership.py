@@ -1,10 +1,10 @@
-"""Who hears whom, who is a member, and who holds the quorum disk, as it is asked for and changed by the cluster.
+"""Effect handlers for heartbeats, membership views and quorum disk arbitration.
 
-The disk's reservation is kept here: held by one node, others refused, broken by a bus reset (KB 309186; fact 77).
+One node holds the disk reservation. Others are refused until a bus reset breaks it (KB 309186; fact 77).
 
-Faults:  networks that are cut, one way or both, lose heartbeats or delay them; a disk that ignores reservations.
-Holds:   at most one view is active, and one node holds the disk, unless it ignores reservations or its owner's renewals
-         come later than a challenger waits; asserted with every view.
+Faults:   networks that are cut (one way or both), or lose or delay heartbeats; a disk that ignores reservations.
+Holds:    at most one view is active and one node holds the disk, unless the disk ignores reservations or its owner
+          renews more slowly than a challenger waits. This is asserted for every view.
 """
 
 from __future__ import annotations
@@ -32,15 +32,15 @@ from failsim.registry import Win32
 
 
 class Arrive(Struct, frozen=True):
-    """What is sent over the network is heard again, if late."""
+    """Effect: delayed traffic on the network starts to arrive."""
 
     network: str
 
 
 class Delay(Operation, frozen=True):
-    """What is sent over the network from now on arrives so many microseconds later.
+    """A delay of all later traffic on a network by `length` microseconds.
 
-    Heartbeats that are all late by the same time come as regularly as before: what is noticed is the gap at the start.
+    Equally delayed heartbeats still arrive regularly, so only the initial gap is noticed.
     """
 
     network: str
@@ -56,7 +56,7 @@ class Delay(Operation, frozen=True):
 
 
 def begin(world: World) -> None:
-    """The cluster has formed, and its first node owns the quorum disk: it renews its reservation from now on."""
+    """Start reservation renewals on the initial owner of the quorum disk."""
     before = world.cluster
     assert before.quorum_owner is not None
     world.cluster = world.with_lots_drawn(before)
@@ -66,7 +66,7 @@ def begin(world: World) -> None:
 
 
 def settle(world: World, cluster: Cluster, because: tuple[int, ...]) -> int:
-    """The cluster has another view from now on; the event that says so."""
+    """Install the cluster's new view and return the id of its event."""
     votes, before = world.cluster.votes, world.cluster.view.members
     world.changed(cluster)
     view = world.cluster.view
@@ -84,7 +84,7 @@ def settle(world: World, cluster: Cluster, because: tuple[int, ...]) -> int:
 
 
 def is_sound(cluster: Cluster) -> bool:
-    """Whether arbitration can be relied on: the disk is as documented, and its owner renews in time."""
+    """Return whether arbitration is reliable: the disk honors reservations and its owner renews in time."""
     timing = cluster.plan.timing
     wait, renewal = timing["arbitration_wait"], timing["reservation_renewal"]
     shortest = wait.low if isinstance(wait, Window) else wait
@@ -93,7 +93,7 @@ def is_sound(cluster: Cluster) -> bool:
 
 
 def take_quorum(world: World, node: str, because: tuple[int, ...]) -> bool:
-    """The node, which holds the reservation, owns the disk from now on; whether the disk lets it."""
+    """Make the node that holds the reservation the disk's owner. Return False if a rival claims the disk."""
     before = world.disk.owner
     apart = before != node and bool(before) and not world.cluster.counts_votes
     if apart and world.cluster.is_up(before) and before not in world.late:
@@ -101,17 +101,17 @@ def take_quorum(world: World, node: str, because: tuple[int, ...]) -> bool:
     world.emit(events.QuorumOwner, node, because, owner=node)
     world.changed(_with_witness(replace(world.cluster, quorum_owner=node, reserved_by=node), node))
     _renew(world, node, because)
-    # Where it is only the writing that fails, the node owns the disk all the same, and claims it at its first save.
+    # If only the write fails, the node still owns the disk, and claims it at its first save.
     return world.disk.take_over(node) is not Win32.QUORUM_OWNER_ALIVE
 
 
 def may_go_on_without(cluster: Cluster, members: tuple[str, ...]) -> bool:
-    """Whether the members have quorum when one has left in order, which hands its vote over if votes are dynamic."""
+    """Return whether `members` keep quorum after a graceful leave, which hands over a dynamic vote."""
     return not cluster.counts_votes or decides(cluster, cluster.in_touch(members)) is not Quorum.LACKING
 
 
 def _with_witness(cluster: Cluster, node: str) -> Cluster:
-    """The cluster when the node, which owns the core group, has brought the witness online, if it is there."""
+    """Return the cluster after the core group's owner has brought the witness online, if it is available."""
     if not cluster.counts_votes:
         return cluster
     held = preempt(register(cluster.reservation, node), node) if cluster.witness_there else None
@@ -127,7 +127,7 @@ def _renew(world: World, node: str, because: tuple[int, ...]) -> None:
 
 
 def _listen(world: World, _: Running, effect: effects.Listen) -> tuple[Link, ...]:
-    """Whether a heartbeat is lost is a choice for each link, the quiet option first."""
+    """Return the silent links. Heartbeat loss is a choice per link, by default no loss."""
     cluster = world.cluster
     lost = {
         link
@@ -140,7 +140,7 @@ def _listen(world: World, _: Running, effect: effects.Listen) -> tuple[Link, ...
 
 
 def delay(world: World, networks: tuple[str, ...], by: int, because: tuple[int, ...]) -> None:
-    """Let everything on the networks arrive so much later, also what an earlier delay holds back (assumed)."""
+    """Delay all traffic on the networks by `by`, including traffic held back by an earlier delay (assumed)."""
     world.kill(lambda each: isinstance(each, Delay) and each.network in networks)
     world.changed(replace(world.cluster, delayed=world.cluster.delayed.union(networks)), because)
     for network in networks:
@@ -227,7 +227,7 @@ def _report_votes(world: World, because: tuple[int, ...]) -> None:
 
 
 def in_order(cluster: Cluster) -> tuple[str, ...]:
-    """The nodes that have a vote, in the plan's order."""
+    """Return the nodes that have a vote, in plan order."""
     return tuple(node for node in cluster.plan.nodes if node in cluster.votes.nodes)
 
 
@@ -242,9 +242,9 @@ def _take_quorum(world: World, running: Running, effect: effects.TakeQuorum) -> 
 
 
 def _apart(world: World, running: Running, effect: effects.Apart) -> None:
-    """The node runs what it runs, under its own view; its groups are others' from now on.
+    """Split a node off: its processes keep running under its own view, while other nodes take its groups.
 
-    What it was in the middle of is forgotten, but for its saves: they reach a disk that others own (assumed).
+    Its operations are dropped, except for saves, which reach a disk that has another owner (assumed).
     """
     node, cluster = effect.node, world.cluster
     world.kill(lambda each: each.host == node and not isinstance(each, SaveOnChange | Flush))

@@ -1,7 +1,7 @@
-"""The registries of nodes while they run: who reaches which, and what a change in one sets off.
+"""Access to the nodes' registries, and the reactions to a change: lazy flush, watches and readers.
 
-Holds:   a change marks its registry for the lazy writer, fires the watches that cover it, and is seen at once by the
-         processes that always read.
+Holds:    a change schedules a flush, fires the watches that cover it, and is seen at once by processes that read
+          continuously.
 """
 
 from __future__ import annotations
@@ -41,20 +41,19 @@ class Flush(Operation, frozen=True):
         yield FlushHive(self.node)
 
     def touches(self, world: World) -> frozenset[str]:
-        """The registry that it writes, and nothing else."""
         return frozenset({f"registry {self.node}"})
 
 
 class FlushHive(Struct, frozen=True):
-    """The node's registry is written to its own disk."""
+    """Effect: write the node's registry to its local disk."""
 
     node: str
 
 
 def undo_file(world: World, path: str) -> RegFile | None:
-    r"""The undo file that a command names: `Q:\MSCS\RESOURCE\NAME`, RESOURCE a name or GUID.
+    r"""Return the undo file at `Q:\MSCS\RESOURCE\NAME`, where RESOURCE is a name or GUID.
 
-    Every node reaches it (assumed: in the product the owner of the disk, and the others through its share).
+    Every node can read it (assumed: in Windows, the disk's owner directly and the others through its share).
     """
     name = PureWindowsPath(path).name.lower()
     for each, plan in world.plan.resources.items():
@@ -64,12 +63,12 @@ def undo_file(world: World, path: str) -> RegFile | None:
 
 
 def registry_of(world: World, node: str, key: KeyPath, by: str = events.OPERATOR) -> NodeRegistry | Hive:
-    """Where a key of a node really is: its own registry, as this writer reaches it, or its copy of the database."""
+    """Return the store that has the key: the node's registry as `by` accesses it, or its copy of the database."""
     return world.database.hive(node) if database.ROOT.covers(key) else world.machines[node].registry_of(by)
 
 
 def touched(world: World, node: str, because: tuple[int, ...]) -> None:
-    """A node's registry has changed: its watches may have fired, and a flush is due."""
+    """Handle a change in a node's registry: schedule a flush, and notify watches and readers."""
     machine = world.machines[node]
     if not machine.dirty and machine.unflushed:
         machine.dirty = True
@@ -84,24 +83,24 @@ def touched(world: World, node: str, because: tuple[int, ...]) -> None:
 
 
 def watches_of_unread(world: World, node: str, key: KeyPath) -> tuple[Checkpoint, ...]:
-    """The watched checkpoints of a key that began with an image that nobody has read."""
+    """Return the watched checkpoints that cover `key` and whose initial image is only assumed."""
     unread = {name for name, resource in world.plan.resources.items() if not resource.online}
     watched = world.machines[node].watches if unread else ()
     return tuple(each for each in watched if each.resource in unread and physical(each.key).covers(key))
 
 
 def repeated(world: World, node: str, watched: tuple[Checkpoint, ...], because: tuple[int, ...]) -> None:
-    """What was written stood there already, if the image held what is assumed; else it is a change, and saved."""
+    """Trigger a save for a write that changed nothing. It is a real change if the assumed image is wrong."""
     for checkpoint in watched:
         world.repeats |= {(node, checkpoint)}
         _noticed(world, node, checkpoint, because)
 
 
 def end_watches(world: World, node: str, because: tuple[int, ...]) -> None:
-    """A key has been deleted, and with it went the watches of what is not there now.
+    """End the watches whose keys were deleted.
 
-    Made anew, the key is another one: nothing of it is captured until somebody watches again, which the cluster does
-    when the resource comes online or its checkpoint is added (measured: fact 150; what ends it is inferred).
+    A re-created key is a different key. It is not checkpointed until the cluster watches it again, when the resource
+    comes online or the checkpoint is added (measured: fact 150; the end of this gap is inferred).
     """
     machine = world.machines[node]
     for checkpoint in tuple(machine.watches):
@@ -117,13 +116,13 @@ def is_signalled(world: World, node: str, checkpoint: Checkpoint) -> bool:
 
 
 def end_watch(world: World, node: str, checkpoint: Checkpoint, because: tuple[int, ...]) -> None:
-    """The key that was watched is no more."""
+    """End the watch of a deleted key."""
     unwatch(world, node, checkpoint)
     world.emit(events.WatchEnded, node, because, resource=checkpoint.resource, key=checkpoint.key)
 
 
 def unwatch(world: World, node: str, checkpoint: Checkpoint) -> None:
-    """Nobody is told any more of changes below the checkpointed key, and nobody tries again to save it."""
+    """Stop watching a checkpointed key, and cancel any retry of its save."""
     machine = world.machines[node]
     if checkpoint in machine.watches:
         machine.registry.unwatch(machine.watches.pop(checkpoint))

@@ -1,9 +1,8 @@
-"""Nodes that crash, stop, stand still and wake, and who takes what they leave.
+"""Node failures: crash, service stop, freeze and thaw, and the take-over by the remaining nodes.
 
-A node that goes down takes its operations with it: nothing is sent to them any more.
-
-Holds:   nothing is saved by a node that goes; one that stood still finds at once that the others went on without it.
-Facts:   fact 44 (an owner that is challenged off its disk), 79 (a slow owner), 81 (what dies with the service).
+Holds:    a node that goes down loses its operations and saves nothing. A thawed node notices at once if the cluster
+          continued without it.
+Facts:    fact 44 (an owner loses the disk to a challenger), 79 (a slow owner), 81 (what dies with the service).
 """
 
 from __future__ import annotations
@@ -32,10 +31,10 @@ from failsim.scenario.model import FaultKind
 
 
 def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bool) -> None:
-    """The cluster service of a node is gone; whatever it hosted is gone with it, and nothing is saved.
+    """Stop a node's Cluster service and everything it hosts, without saving.
 
-    A node that leaves unannounced has to be missed by the others first. Its reservation of the quorum disk stays until
-    somebody breaks it; one that leaves in order releases it (KB 309186; fact 77).
+    Unless the stop is `known` (graceful), the others must first detect it, and the node's reservation of the quorum
+    disk stays until it is broken. A graceful stop releases the reservation (KB 309186; fact 77).
     """
     if world.cluster.nodes[node].state is NodeState.DOWN:
         return
@@ -65,7 +64,7 @@ def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bo
 
 
 def _gone(cluster: Cluster, node: str) -> Cluster:
-    """The cluster when the node's service is gone: it has no view, and is on no way to one."""
+    """Return the cluster with the node down: it has no view and is neither regrouping nor forming."""
     known = cluster.nodes[node].view
     view = View(known.epoch, votes=known.votes)
     cluster = state.with_node(cluster, node, state=NodeState.DOWN, view=view, stage=Stage.STABILIZED, waits=False)
@@ -77,7 +76,7 @@ def _gone(cluster: Cluster, node: str) -> Cluster:
 
 
 def freeze(world: World, node: str, because: tuple[int, ...]) -> None:
-    """Nothing on the node moves any more: it sends no heartbeat, renews no reservation, and does not know it."""
+    """Stall a node without its knowledge: it sends no heartbeats and renews no reservation."""
     if not world.cluster.is_up(node) or world.cluster.nodes[node].frozen:
         return
     if world.cluster.quorum_owner == node:
@@ -86,7 +85,7 @@ def freeze(world: World, node: str, because: tuple[int, ...]) -> None:
 
 
 def thaw(world: World, node: str, because: tuple[int, ...]) -> None:
-    """The node goes on where it stood; where the others went on without it, it finds that out at once (fact 79)."""
+    """Resume a frozen node. If the cluster continued without it, it notices at once (fact 79)."""
     if not world.cluster.nodes[node].frozen:
         return
     up = world.cluster.is_up(node)
@@ -112,7 +111,7 @@ def thaw(world: World, node: str, because: tuple[int, ...]) -> None:
 
 
 def _on_their_way(world: World, node: str) -> Iterator[tuple[Checkpoint, KeyTree]]:
-    """The images that had left the node when it froze."""
+    """Yield the images that the node had already sent when it froze."""
     held = (flight for _, flight, _ in world.held if flight is not None and isinstance(flight.effect, engine.SaveImage))
     for flight in (*world.clock.flights.under(engine.SaveImage), *held):
         if flight.running.operation.host == node:
@@ -122,7 +121,7 @@ def _on_their_way(world: World, node: str) -> Iterator[tuple[Checkpoint, KeyTree
 def _land_late(
     world: World, node: str, tenure: Tenure, checkpoint: Checkpoint, tree: KeyTree, because: tuple[int, ...]
 ) -> None:
-    """A write that had left the node before it stood still reaches the disk, which has another owner by now."""
+    """Fail a save that was sent before the node froze and reaches a disk with a new owner."""
     error = world.disk.save_late(checkpoint, tree, node, tenure)
     world.emit(
         events.SaveFailed,
@@ -137,7 +136,7 @@ def _land_late(
 
 
 def lost(world: World, gone: UnreachableError) -> None:
-    """A node, or its cluster service alone, was found gone: that was a fault, whoever made it."""
+    """Record and process the fault when a node, or only its Cluster service, is found dead."""
     assert world.is_news(gone), f"{gone.node} received a request although it is down"
     kind = FaultKind.STOP_SERVICE if gone.service else FaultKind.CRASH
     because = (world.emit(events.Fault, gone.node, fault=kind, parameters={"found": "gone"}),)
@@ -148,7 +147,7 @@ def lost(world: World, gone: UnreachableError) -> None:
 
 
 def crash(world: World, node: str, because: tuple[int, ...]) -> None:
-    """A power loss: the node's service and processes are gone, its registry is what was flushed."""
+    """Cut the node's power: its service and processes die, and its registry reverts to the last flush."""
     if not world.cluster.nodes[node].system:
         return
     machine, ledger = world.machines[node], world.recorder.ledger
@@ -168,7 +167,7 @@ def crash(world: World, node: str, because: tuple[int, ...]) -> None:
 
 
 def _take_over(world: World, node: str, owned: bool, because: tuple[int, ...]) -> None:
-    """A node left by itself: the members take what it still owned, if they can reach the quorum disk."""
+    """Move a gracefully departed node's groups to the members, if they can reach the quorum disk."""
     members = [member for member in world.cluster.active() if state.hears_of(world.cluster, member, node)]
     if not members:
         return
@@ -185,14 +184,14 @@ def _take_over(world: World, node: str, owned: bool, because: tuple[int, ...]) -
 
 
 def _lose_quorum(world: World, members: tuple[str, ...], because: tuple[int, ...]) -> None:
-    """Those who are left have no majority any more, and stop."""
+    """Stop the remaining members, which have lost their majority."""
     for node in members:
         told = world.log_event(node, because, SOURCE, QUORUM_LOST, QUORUM_LOST_TEXT)
         stop_service(world, node, (told,), known=False)
 
 
 def _heed_disk(world: World, reported: DiskReported) -> None:
-    """Log what the store has found; an owner that somebody else's claim has put out stops its service (fact 44)."""
+    """Log the store's reports. An owner displaced by a rival claim stops its service (fact 44)."""
     while world.disk.reports:
         report = world.disk.reports.pop(0)
         match report.what:
@@ -206,7 +205,7 @@ def _heed_disk(world: World, reported: DiskReported) -> None:
                 told = world.log_event(report.node, reported.because, SOURCE, RESERVATION_LOST, text)
                 try:
                     stop_service(world, report.node, (told,), known=True)
-                except UnreachableError as gone:  # whoever was to have the disk next
+                except UnreachableError as gone:  # the disk's next owner is dead
                     lost(world, gone)
 
 
@@ -225,4 +224,3 @@ def _end_resources(world: World, cluster: Cluster, node: str, because: tuple[int
 
 
 NOTICES: Notices = {UnreachableError: lost, DiskReported: _heed_disk}
-"""What follows from what the loop of operations meets."""

@@ -12,7 +12,7 @@ from failsim.driver.core.world import World
 
 
 def poll(world: World, resource: str, because: tuple[int, ...]) -> None:
-    """The resource is online: its Resource Monitor polls it from now on, in both ways (fact 63)."""
+    """Start the LooksAlive and IsAlive polls of a resource that is online (fact 63)."""
     if not world.polled:
         return
     host = world.cluster.owner(resource)
@@ -23,7 +23,7 @@ def poll(world: World, resource: str, because: tuple[int, ...]) -> None:
 
 
 def _begin_polls(world: World, timer: str, resource: str, stated: str) -> bool:
-    """The beats of one kind of poll, at the resource's own interval or its type's; 0: none (assumed)."""
+    """Start one poll's beats, at the interval of the resource or its type. 0 disables the poll (assumed)."""
     milliseconds = of_resource(world.plan, resource, stated)
     typical = world.draw(f"{timer}/{resource}", world.plan.timing[timer])
     interval = typical if milliseconds == NEVER else milliseconds * 1000
@@ -33,11 +33,10 @@ def _begin_polls(world: World, timer: str, resource: str, stated: str) -> bool:
 
 
 def stop_all_polls(world: World) -> None:
-    """Nobody polls anything from now on."""
+    """Stop all polls and start no new ones."""
     world.polled = False
     world.kill(lambda operation: isinstance(operation, PollResource | PollClosely))
 
 
 def stop_polls(world: World, resource: str) -> None:
-    """Nobody polls the resource any more."""
     world.kill(lambda operation: isinstance(operation, PollResource | PollClosely), resource)

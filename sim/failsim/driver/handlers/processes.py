@@ -1,6 +1,6 @@
-"""The processes of resources: started and stopped by the cluster or by hand, read their registry, hang and die.
+"""Effect handlers for resource processes, which start, stop, read their registry keys, hang and die.
 
-A process reports nothing while it starts or stops: for no longer than PendingTimeout (assumed).
+A process reports nothing while it starts or stops, for at most PendingTimeout (assumed).
 
 Facts:   fact 64 (PendingTimeout).
 Units:   microseconds.
@@ -21,7 +21,7 @@ from failsim.history import events
 
 
 class Overdue(Struct, frozen=True):
-    """A process says nothing while it starts or stops; answered when its PendingTimeout is over."""
+    """Effect: wait for the PendingTimeout of a process that does not finish starting or stopping."""
 
     resource: str
 
@@ -34,7 +34,7 @@ def runs(world: World, node: str, resource: str) -> bool:
 
 
 def read_keys(world: World, node: str, resource: str, because: tuple[int, ...]) -> int | None:
-    """The resource's process reads what it needs of its registry: None, or the event of its death of a misfit."""
+    """Let the process read its settings. If they are unusable, end it and return the event id."""
     planned = world.plan.resources.get(resource)
     if planned is None or not planned.needs:
         return None
@@ -43,7 +43,7 @@ def read_keys(world: World, node: str, resource: str, because: tuple[int, ...]) 
 
 
 def refuse_disabled(world: World, node: str, resource: str, because: tuple[int, ...]) -> int | None:
-    """The service of a resource is disabled on the node, and does not start: the event that says so, or None."""
+    """If the resource's service is disabled on the node, end its process and return the event id."""
     planned = world.plan.resources.get(resource)
     if planned is None or planned.type is ResourceType.GENERIC_APPLICATION:
         return None
@@ -54,7 +54,7 @@ def refuse_disabled(world: World, node: str, resource: str, because: tuple[int, 
 def end_process(
     world: World, node: str, resource: str, because: tuple[int, ...], reason: str, why: events.Misfit | None = None
 ) -> int:
-    """The resource's process is gone from the node: the event that says so."""
+    """End the resource's process on the node and return the event id."""
     world.machines[node].end_process(resource)
     ended = world.emit(events.ProcessEnded, node, because, resource=resource, reason=reason, misfit=why)
     world.by_hand -= {(node, resource)}
@@ -74,14 +74,14 @@ def _start_process(world: World, running: Running, effect: effects.StartProcess)
     if died is None:
         died = read_keys(world, host_of(running), effect.resource, running.because)
     if died is not None:
-        running.because = (died,)  # found when it should be ready (assumed)
+        running.because = (died,)  # detected when it should be ready (assumed)
     return _while_pending(world, running, effect, "resource_online")
 
 
 def _while_pending(
     world: World, running: Running, effect: effects.StartProcess | effects.StopProcess, timer: str
 ) -> object:
-    """Let a process take its time, but for no longer than PendingTimeout: it reports nothing meanwhile (assumed)."""
+    """Wait for a process to start or stop, for at most PendingTimeout."""
     length = world.draw(f"{timer}/{effect.resource}", world.plan.timing[timer])
     patience = _pending_timeout(world, effect.resource)
     if length > patience:
@@ -105,7 +105,7 @@ def _process_started(world: World, running: Running, flight: Flight) -> object:
 
 
 def _await_overdue(world: World, running: Running, flight: Flight) -> object:
-    """A process that hangs is not where it should be by now: the rest of its PendingTimeout passes."""
+    """Wait out the rest of a hung process's PendingTimeout."""
     name = flight.effect.resource
     return world.fly(running, Overdue(name), max(0, _pending_timeout(world, name) - flight.length))
 

@@ -1,12 +1,11 @@
-r"""Global updates of the cluster database, as a run performs them, and what becomes of one whose nodes go down.
+r"""Effect handlers for global updates of the cluster database, including recovery when nodes fail.
 
-A change through the cluster's own interface (cluster.exe, cmdlets, a resource's own process, the list of checkpoints)
-is a global update; one by reg.exe is made in the hive of one node (`Databases.hive`).
+A change through the cluster API (cluster.exe, cmdlets, a resource's process, the checkpoint list) is a global update.
+A change by reg.exe affects only one node's hive (`Databases.hive`).
 
-Holds:    the copies of all members are equal when no update is under way, local edits aside.
-Assumed:  that an operator's reg.exe below `HKLM\Cluster` tells nobody ("Never use the registry functions to access or
-          change the cluster database": MSDN cluster-database); that CLUSDB has an update on its disk as soon as that
-          is over.
+Holds:    apart from local edits, all members have equal copies when no update is in progress.
+Assumed:  reg.exe below `HKLM\Cluster` notifies no other node ("Never use the registry functions to access or change the
+          cluster database": MSDN cluster-database); an update is durable in CLUSDB as soon as it completes.
 Facts:    facts 86, 87 and 91; KB 217147.
 """
 
@@ -43,11 +42,11 @@ from failsim.registry import (
 )
 
 LOCKER_FAILED = (Win32.RPC_S_SERVER_UNAVAILABLE, Win32.TIMEOUT)
-"""What a sender is told whose locker has failed (the numbers are assumed)."""
+"""The errors that a sender gets when the locker node has failed (codes assumed)."""
 
 
 def send(world: World, sender: str, purpose: Purpose, because: tuple[int, ...]) -> int:
-    """Send an update for this purpose; the ticket under which its end is told (`World.replies`)."""
+    """Start a global update. Return the ticket under which `World.replies` gets its result."""
     entries = tuple(map(_entry, purpose.edits)) if purpose.listing is None else (_listing(world, purpose.listing),)
     ticket = world.database.sent(purpose)
     world.start(GlobalUpdate(sender, ticket, entries), because)
@@ -81,7 +80,7 @@ def _listing(world: World, effect: engine.EnterList | engine.LeaveList) -> RegEn
 
 
 def _ask(world: World, running: Running, effect: global_update.Ask) -> object:
-    """The lock, once it is free, where the sender reaches the locker; where not, the next one is the locker (87)."""
+    """Acquire the lock once it is free. If the locker is unreachable, fail and make the next node locker (fact 87)."""
     databases, cluster = world.database, world.cluster
     if databases.underway is not None:
         return world.park(running, effect)
@@ -109,7 +108,7 @@ def _reaches(cluster: Cluster, here: str, node: str) -> bool:
 def _write_ahead(world: World, _: Running, effect: global_update.WriteAhead) -> Win32 | None:
     underway, owner = _underway(world, effect.ticket), world.cluster.quorum_owner
     if not database_disk.is_logging(world) or owner is None:
-        return None  # who takes the disk over takes a checkpoint of what it has
+        return None  # the disk's next owner checkpoints its own copy
     error = None
     if not database_disk.goes_on(world, world.database.copies[owner]):
         error = database_disk.checkpoint_of(world, owner, "node-down", ())
@@ -147,7 +146,7 @@ def _conclude(world: World, running: Running, effect: global_update.Conclude) ->
 
 
 def conclude(world: World, ticket: int, error: Win32 | None, because: tuple[int, ...]) -> None:
-    """The update is over: what it was for comes to be, or is refused; the lock is free, and whoever waits is told."""
+    """Commit or abort the update, release the lock and wake the waiters."""
     databases = world.database
     held = databases.underway
     underway = held if held is not None and held.ticket == ticket else None
@@ -206,7 +205,7 @@ def _come_to_be(world: World, ticket: int, purpose: Purpose, underway: Underway)
 
 
 def _come_to_nothing(world: World, purpose: Purpose, underway: Underway | None) -> None:
-    """A refused update leaves the writes that it intended; one that was logged first may yet come back from the log."""
+    """Record the intended writes of a failed update. If it was logged, recovery may still apply it."""
     logged = underway is not None and underway.logged
     for edit in purpose.edits:
         node = world.recorder.typed_on[purpose.command]
@@ -219,7 +218,7 @@ def _come_to_nothing(world: World, purpose: Purpose, underway: Underway | None) 
 
 
 def give_up(world: World, ticket: int) -> None:
-    """Whoever waits has been told that the update failed: one that nobody carries leaves what it intended."""
+    """Abort an update whose sender was told of a failure, unless it still holds the lock."""
     databases = world.database
     purpose = databases.purposes.get(ticket)
     if purpose is not None and (databases.underway is None or databases.underway.ticket != ticket):
@@ -228,7 +227,7 @@ def give_up(world: World, ticket: int) -> None:
 
 
 def applied_to(root: KeyTree | None, update: LogRecord) -> KeyTree:
-    """HKEY_LOCAL_MACHINE with the update in it."""
+    """Return HKEY_LOCAL_MACHINE with the update applied."""
     assert root is not None, f"update {update.sequence} changes a database that does not exist"
     return apply_reg(root, RegFile(5, update.entries))
 
@@ -243,7 +242,7 @@ def record(
     nodes: tuple[str, ...] | None = None,
     logged: bool = False,
 ) -> int:
-    """Record a write; the id of its event."""
+    """Record a write and return its event id."""
     return world.emit(
         events.Write,
         node,
@@ -261,7 +260,7 @@ def record(
 
 
 def _wake_next(world: World) -> None:
-    """Whoever has waited longest for the lock has it next."""
+    """Pass the lock to the longest waiter, and wake joining nodes."""
     waiting = world.clock.flights.under(global_update.Ask)
     if waiting:
         world.clock.wake(min(waiting, key=lambda flight: flight.order), None)
@@ -270,7 +269,7 @@ def _wake_next(world: World) -> None:
 
 
 def _keep_up(world: World, because: tuple[int, ...]) -> None:
-    """After an update: a log that is full, or a disk that is behind, calls for a checkpoint, now or later (85)."""
+    """After an update, take or schedule a checkpoint if the log is full or the disk is behind (fact 85)."""
     if world.database.owed is not None:
         owed, world.database.owed = world.database.owed, None
         database_disk.checkpoint(world, owed, because)
@@ -281,11 +280,11 @@ def _keep_up(world: World, because: tuple[int, ...]) -> None:
         world.start(database_disk.TakeCheckpoints(None), because)
 
 
-# --- who goes, and what is left undone ----------------------------------------------------------------------------
+# --- node failures ------------------------------------------------------------------------------------------------
 
 
 def departed(world: World, node: str) -> None:
-    """The node is down: an update that is under way is in its copy no more."""
+    """Remove the update in progress from the copy of a node that went down."""
     databases = world.database
     if databases.underway is not None:
         for name, before in databases.underway.before:
@@ -295,10 +294,10 @@ def departed(world: World, node: str) -> None:
 
 
 def missed(world: World, because: tuple[int, ...]) -> None:
-    """The members know that a node is down: what it had begun is completed or dropped, and a checkpoint taken (85)."""
+    """Complete or drop the update of a node now known to be down, and take a checkpoint (fact 85)."""
     databases, view = world.database, world.cluster.view.members
     if databases.underway is not None:
-        ticket = databases.underway.ticket  # who stands still, and is a member no more, sends nothing that counts
+        ticket = databases.underway.ticket  # ignore a frozen sender that is no longer a member
         world.kill(lambda each: _carries(each, ticket) and each.host not in view)
         for node in databases.underway.has - {*view}:
             departed(world, node)
@@ -323,7 +322,7 @@ def _carries(operation: Operation, ticket: int) -> bool:
 
 
 def _change_list(world: World, running: Running, effect: engine.EnterList | engine.LeaveList) -> object:
-    """An update that the engine asks for; where the locker fails, the next one is asked at once."""
+    """Update a checkpoint list for the engine. If the locker fails, retry at once with the next one."""
     checkpoint = effect.checkpoint
     if isinstance(effect, engine.EnterList):
         world.claims.pop((checkpoint.resource, checkpoint.number), None)
