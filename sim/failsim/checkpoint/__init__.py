@@ -1,1 +1,1 @@
-"""The checkpoint engine: the code that a run judges, without I/O, clock or simulator."""
+"""The registry checkpoint engine and its store, independent of I/O, clocks and the simulator."""

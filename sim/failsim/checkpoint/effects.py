@@ -1,8 +1,8 @@
-"""What the checkpoint engine asks of the world: effects as values, each with one typed function around its yield.
+"""Effects that the checkpoint engine yields to its driver, each with a typed wrapper function.
 
-An operation is a generator that yields effects and receives their results; it changes nothing but by effects,
-since its node can die between any two of them. A driver performs an effect on the node where the operation runs.
-Errors of the world come back as `Win32` results, never as exceptions: a fault is a value in the history.
+An operation is a generator that yields effects and receives their results. It changes state only through effects,
+because its node can die between any two. The driver performs each effect on the operation's node. Failures are returned
+as `Win32` values, never raised, so that they appear in the history.
 """
 
 from __future__ import annotations
@@ -26,8 +26,8 @@ class Trigger(StrEnum):
     ADDED = "added"
     CHANGE = "change"
     OFFLINE = "offline"
-    FAILURE = "failure"  # none that a document knows: the resource failed, and the engine is told to save then
-    MERGE = "merge"  # none of the product's: local changes are merged before a restore (policy)
+    FAILURE = "failure"  # undocumented: the resource failed, and `saves_on_failure` is set
+    MERGE = "merge"  # not in Windows: the `merge` policy saves local changes before a restore
 
 
 class Checkpoint(msgspec.Struct, frozen=True):
@@ -42,7 +42,7 @@ class Checkpoint(msgspec.Struct, frozen=True):
 
 
 class Image(msgspec.Struct, frozen=True):
-    """What a restore reads. `damaged`: the newest image was unreadable and this is the last good one."""
+    """The image that a restore reads. `damaged`: the newest was unreadable, and this is the last good one."""
 
     version: int
     tree: KeyTree
@@ -50,7 +50,7 @@ class Image(msgspec.Struct, frozen=True):
 
 
 class Woken(StrEnum):
-    """What ended the wait of a save that failed."""
+    """The event that ended the wait after a failed save."""
 
     RETRY = "retry"
     CHANGED = "changed"
@@ -58,20 +58,20 @@ class Woken(StrEnum):
 
 
 class ListCheckpoints(msgspec.Struct, frozen=True):
-    """Answered with the resource's checkpoints, in order of their file numbers."""
+    """List the resource's checkpoints by file number."""
 
     resource: str
 
 
 class Claim(msgspec.Struct, frozen=True):
-    """Answered with a checkpoint under a free file number, or ALREADY_EXISTS; held until it is listed or given up."""
+    """Reserve a free file number until `EnterList` or `GiveUp`. Result: the checkpoint, or ALREADY_EXISTS."""
 
     resource: str
     key: KeyPath
 
 
 class GiveUp(msgspec.Struct, frozen=True):
-    """A claimed checkpoint will not enter the list."""
+    """Release a claimed file number without listing the checkpoint."""
 
     checkpoint: Checkpoint
 
@@ -89,13 +89,13 @@ class LeaveList(msgspec.Struct, frozen=True):
 
 
 class ReadKey(msgspec.Struct, frozen=True):
-    """Answered with the key's tree as it stands on this node now, without volatile keys; None where it is absent."""
+    """Read the key's current tree on this node, without volatile keys. Result: None if it is absent."""
 
     key: KeyPath
 
 
 class SaveImage(msgspec.Struct, frozen=True):
-    """Answered when the image is durable (None), or with the error: then the store holds what it held."""
+    """Store an image. Result: None once it is durable, or an error, which leaves the store unchanged."""
 
     checkpoint: Checkpoint
     tree: KeyTree
@@ -103,7 +103,7 @@ class SaveImage(msgspec.Struct, frozen=True):
 
 
 class SaveImpossible(msgspec.Struct, frozen=True):
-    """A save that failed before there was anything to store: goes on record."""
+    """Record a save that failed before there was anything to store."""
 
     checkpoint: Checkpoint
     trigger: Trigger
@@ -111,85 +111,85 @@ class SaveImpossible(msgspec.Struct, frozen=True):
 
 
 class LoadImage(msgspec.Struct, frozen=True):
-    """Answered with the newest readable image, or the error where there is none."""
+    """Load the newest readable image. Result: the image, or an error if there is none."""
 
     checkpoint: Checkpoint
 
 
 class RestoreKey(msgspec.Struct, frozen=True):
-    """The image replaces the local key and all below it (RegRestoreKey, fact 104); answered with None or the error."""
+    """Replace the local key's whole tree with the image (RegRestoreKey, fact 104). Result: None or an error."""
 
     checkpoint: Checkpoint
     image: Image
 
 
 class RestoreImpossible(msgspec.Struct, frozen=True):
-    """A restore that had nothing to restore from: goes on record."""
+    """Record a restore that found no usable image."""
 
     checkpoint: Checkpoint
     error: Win32
 
 
 class ReadBase(msgspec.Struct, frozen=True):
-    """Answered with what this node last restored or saved of the checkpoint; None where it does not know."""
+    """Read the base: the tree that this node last restored or saved. Result: None if it is unknown."""
 
     checkpoint: Checkpoint
 
 
 class KeepBase(msgspec.Struct, frozen=True):
-    """This node last restored or saved this tree, or does not know any more what (None); flushed with its registry."""
+    """Set the node's base, or mark it unknown (None). It is flushed with the node's registry."""
 
     checkpoint: Checkpoint
     tree: KeyTree | None
 
 
 class Quarantine(msgspec.Struct, frozen=True):
-    """Local changes that a restore is about to undo; answered with the name of their file, or the error."""
+    """Back up local changes that a restore will undo. Result: the file name or an error."""
 
     checkpoint: Checkpoint
     lost: tuple[Change, ...]
 
 
 class RecordMerge(msgspec.Struct, frozen=True):
-    """Local changes that go into the next image: goes on record."""
+    """Record the local changes that are merged into the next image."""
 
     checkpoint: Checkpoint
     taken: tuple[Change, ...]
 
 
 class Watch(msgspec.Struct, frozen=True):
-    """Changes below the checkpoint's key on this node are noticed from now on (RegNotifyChangeKeyValue, fact 100)."""
+    """Start watching the checkpoint's key and subkeys on this node (RegNotifyChangeKeyValue, fact 100)."""
 
     checkpoint: Checkpoint
 
 
 class Rearm(msgspec.Struct, frozen=True):
-    """The spent watch is armed again."""
+    """Re-arm a watch that has fired."""
 
     checkpoint: Checkpoint
 
 
 class Unwatch(msgspec.Struct, frozen=True):
-    """No change below any key of the resource is noticed on this node any more; `checkpoint`: below that one's only."""
+    """Close the resource's watches on this node, or only the watch for `checkpoint`."""
 
     resource: str
     checkpoint: Checkpoint | None = None
 
 
 class Signalled(msgspec.Struct, frozen=True):
-    """Answered whether the watch has fired since it was last armed; False also where it is closed."""
+    """Ask whether the watch has fired since it was last armed. Result: False if it is closed."""
 
     checkpoint: Checkpoint
 
 
 class AwaitRetry(msgspec.Struct, frozen=True):
-    """Answered with `Woken`: after the retry time, at the next change, or when the watch is closed."""
+    """Wait for the retry time, the next change, or the watch to close. Result: `Woken`."""
 
     checkpoint: Checkpoint
 
 
 class AwaitSaves(msgspec.Struct, frozen=True):
-    """Answered when no save of the resource that a change triggered is in flight on this node."""
+    """Wait until no change-triggered save of the resource is in flight on this node."""
 
     resource: str
 

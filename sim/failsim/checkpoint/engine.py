@@ -1,15 +1,14 @@
-"""The registry checkpoint engine: what the Cluster service does with a resource's checkpointed keys.
+"""The registry checkpoint engine: how the Cluster service saves and restores a resource's checkpointed keys.
 
-The product's rule (KB 174070, fact 1): a key that is specified is checkpointed; when the resource goes
-online the local key is updated from the checkpoint; when it is brought offline all its checkpoints are saved;
-a change while it is online is written to the checkpoint on the quorum device.
+Documented behavior (KB 174070, fact 1): a key is saved to the quorum device when it is added, when it changes while the
+resource is online, and when the resource is taken offline. It is restored when the resource comes online.
 
-Holds:    an acknowledged save is never lost by the engine; no change between notice and read slips through;
-          a failing save or restore never stops the resource (events 1080 and 1024, KB 251284, KB 316772).
-Never:    I/O, a clock, the registry itself: all of that is the driver's, by effects.
-Assumed:  a save starts at the notice and one more follows what changed during it; retries after
-          `checkpoint_retry` while online and once more at offline; no save when the resource fails, unless
-          `Obligations` say so (facts 13, 41, 73, 142-144).
+Holds:    the engine never loses an acknowledged save, nor a change made between notification and read. A failed save or
+          restore never stops the resource (events 1080 and 1024, KB 251284, KB 316772).
+Never:    direct use of I/O, a clock or the registry; the driver provides them through effects.
+Assumed:  a save starts at the notification, and another follows if the key changed meanwhile; a failed save is retried
+          after `checkpoint_retry` while online and once more at offline; no save when the resource fails, unless
+          `Obligations` require it (facts 13, 41, 73, 142-144).
 """
 
 from __future__ import annotations
@@ -55,9 +54,9 @@ OWN_SOURCE = "failsim"
 QUARANTINED = 1
 NOT_QUARANTINED = 2
 MERGED = 3
-"""Events of the policies that the product does not have."""
+"""Event IDs for the `quarantine` and `merge` policies, which Windows does not have."""
 STORE_DAMAGED = 4
-"""Damage on the quorum disk that no restore has met (1024 is documented for restores only)."""
+"""Event ID for damage found outside a restore (1024 is documented only for restores)."""
 
 
 def add_checkpoint(
@@ -107,25 +106,25 @@ def remove_checkpoint(resource: str, key: KeyPath) -> Op[Win32 | None]:
 
 
 def before_online(resource: str, policy: Policy = Policy.OVERWRITE, obligations: Obligations = MSCS) -> Op[None]:
-    """Put every checkpoint back over the local registry, before the resource's own start (facts 5, 7).
+    """Restore every checkpoint over the local registry before the resource starts (facts 5, 7).
 
-    The restore is a MUST, whatever the obligations; to watch the key from then on is one of them (fact 5).
+    The restore is mandatory; whether the key is then watched depends on `obligations` (fact 5).
     """
     for checkpoint in (yield from list_checkpoints(resource)):
         if (yield from still_listed(checkpoint)):
             yield from restore(checkpoint, policy)
-        # Watched after the restore: the watch's own open handle could make the restore fail (fact 104).
-        # An edit in between is caught by the save at offline. Not if it was removed meanwhile: nobody would
-        # ever close the watch, and its saves would write images that belong to no list.
+        # Watch only after the restore, because the watch's open handle could make the restore fail (fact 104).
+        # The save at offline catches an edit in between. Skip a checkpoint that was removed meanwhile: its watch
+        # would never be closed, and its saves would write orphaned images.
         if obligations.saves_on_change and (yield from still_listed(checkpoint)):
             yield from watch(checkpoint)
 
 
 def restore(checkpoint: Checkpoint, policy: Policy) -> Op[None]:
-    """Replace the local key by the image; where that fails, event 1024, and the resource goes on (fact 38)."""
+    """Replace the local key with the image. On failure, log event 1024 and continue (fact 38)."""
     image = yield from load_image(checkpoint)
     if isinstance(image, Image) and not (yield from still_listed(checkpoint)):
-        image = Win32.FILE_NOT_FOUND  # removed while it was read: its file is nobody's, even where the disk kept it
+        image = Win32.FILE_NOT_FOUND  # removed during the read: ignore the file, even if it still exists
     if isinstance(image, Win32):
         yield from restore_impossible(checkpoint, image)
         yield from log_restore_failed(checkpoint)
@@ -141,7 +140,7 @@ def restore(checkpoint: Checkpoint, policy: Policy) -> Op[None]:
 
 
 def restore_beyond(checkpoint: Checkpoint, image: Image, policy: Policy) -> Op[Win32 | None]:
-    """Do not just overwrite: merge what can be merged into a new image, keep aside what cannot, then restore."""
+    """Restore under `merge` or `quarantine`: first merge or back up the local changes."""
     base = yield from read_base(checkpoint)
     local = yield from read_key(checkpoint.key)
     # From here on a crash may leave the local key and the image in a relation that no base describes.
@@ -149,7 +148,7 @@ def restore_beyond(checkpoint: Checkpoint, image: Image, policy: Policy) -> Op[W
     before, now = base, local
     while True:
         image = yield from reconciled(checkpoint, before, now, image, policy)
-        # Storing takes time: what has been changed meanwhile is a local change to what was just reconciled.
+        # Saving takes time, so changes made meanwhile must be reconciled in another round.
         before, now = now, (yield from read_key(checkpoint.key))
         if now == before:
             break
@@ -161,7 +160,7 @@ def restore_beyond(checkpoint: Checkpoint, image: Image, policy: Policy) -> Op[W
 def reconciled(
     checkpoint: Checkpoint, base: KeyTree | None, local: KeyTree | None, image: Image, policy: Policy
 ) -> Op[Image]:
-    """The image with what could be merged into it; what could not, and will be undone, is kept aside."""
+    """Return the image with local changes merged in where possible, and back up the rest."""
     found = reconcile(base, local, image.tree, policy)
     if found.taken:
         merged = yield from save_merged(checkpoint, found)
@@ -188,7 +187,7 @@ def save_merged(checkpoint: Checkpoint, found: Reconciled) -> Op[Image | None]:
 
 
 def keep_aside(checkpoint: Checkpoint, found: Reconciled) -> Op[None]:
-    """Keep the local changes that are about to be undone; where even that fails, say so, and go on (as fact 38)."""
+    """Back up the local changes that will be undone. On failure, log an event and continue (as in fact 38)."""
     file = yield from quarantine(checkpoint, found.lost)
     what = f"{_count(found.lost)} of this node to HKEY_LOCAL_MACHINE\\{checkpoint.key}"
     if isinstance(file, Win32):
@@ -209,8 +208,8 @@ def save_on_change(checkpoint: Checkpoint, policy: Policy = Policy.OVERWRITE) ->
     """
     reported = False
     while True:
-        # Re-arm, then read. A notification is spent when it fires (fact 100), so that a write between
-        # reading and re-arming would be noticed only where the handle goes on collecting (fact 101).
+        # Re-arm before reading. A notification fires only once (fact 100), so a write between reading
+        # and re-arming would be missed unless the handle keeps collecting changes (fact 101).
         yield from rearm(checkpoint)
         error = yield from save(checkpoint, Trigger.CHANGE, policy)
         if error is not None:
@@ -244,7 +243,7 @@ def save_all(resource: str, trigger: Trigger, policy: Policy) -> Op[None]:
 
 
 def still_listed(checkpoint: Checkpoint) -> Op[bool]:
-    """Whether nobody has removed the checkpoint while others were restored or saved."""
+    """Return whether the checkpoint is still listed; it may have been removed during another save or restore."""
     return checkpoint in (yield from list_checkpoints(checkpoint.resource))
 
 
@@ -257,7 +256,7 @@ def after_failure(resource: str, policy: Policy = Policy.OVERWRITE, obligations:
 
 
 def save(checkpoint: Checkpoint, trigger: Trigger, policy: Policy) -> Op[Win32 | None]:
-    """Store the whole tree of the key as it stands now (fact 3); None, or why it failed."""
+    """Save the key's whole current tree (fact 3). Return None or the error."""
     tree = yield from read_key(checkpoint.key)
     if tree is None:
         yield from save_impossible(checkpoint, trigger, Win32.FILE_NOT_FOUND)
@@ -268,9 +267,9 @@ def save(checkpoint: Checkpoint, trigger: Trigger, policy: Policy) -> Op[Win32 |
 
 
 def save_keeping_base(checkpoint: Checkpoint, tree: KeyTree, trigger: Trigger) -> Op[Win32 | None]:
-    """Store the tree, and know it as what this node saved last, once that is certain.
+    """Save the tree, and make it the node's base once the save has succeeded.
 
-    A node that dies while the image is on its way cannot know whether it landed: it knows no base then.
+    The base is unknown during the save, because a node that dies then cannot tell whether the image was stored.
     """
     base = yield from read_base(checkpoint)
     yield from keep_base(checkpoint, None)
@@ -280,7 +279,7 @@ def save_keeping_base(checkpoint: Checkpoint, tree: KeyTree, trigger: Trigger) -
 
 
 def log_restore_failed(checkpoint: Checkpoint) -> Op[None]:
-    """Event 1024 in the product's words (KB 316772)."""
+    """Log event 1024 with the text that Windows uses (KB 316772)."""
     yield from log_event(
         SOURCE,
         RESTORE_FAILED,

@@ -1,11 +1,11 @@
-r"""What the store asks of the quorum disk: a few file effects, small enough that every crash between them can be tried.
+"""File effects that the store performs on the quorum disk, small enough to test a crash between any two.
 
-Durability: contents reach the disk with `FlushFile`, names (created, renamed, deleted) with `FlushFolder`; what was
-            not flushed may or may not be there after a power loss, whole or in part, in any order.
-Paths:      relative to the store's folder on the quorum disk, one folder deep, `/` between; `ROOT` is that folder.
-Errors:     `Win32` answers, never exceptions: a disk that refuses is a fact of the run.
-Contents:   values, not bytes. A real disk keeps `encode` of them, the simulated one the values themselves; what does
-            not decode is `UNREADABLE`.
+Durability: `FlushFile` makes contents durable, `FlushFolder` names (created, renamed, deleted). After a power loss,
+unflushed changes may survive in whole, in part or not at all, in any order.
+Paths:    relative to the store's folder (`ROOT`), at most one folder deep, separated by `/`.
+Errors:   returned as `Win32` values, never raised.
+Contents: values, not bytes. A real disk stores their `encode` form, the simulated disk the values themselves. Bytes
+          that do not decode are `UNREADABLE`.
 """
 
 from __future__ import annotations
@@ -40,10 +40,7 @@ class ImageFile(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class IndexFile(msgspec.Struct, frozen=True, kw_only=True):
-    """What an owner of the disk found when it took over: for each `folder/number` the names of its good images.
-
-    Newest first, the one before it second.
-    """
+    """The good images that an owner found at takeover: for each `folder/number`, their names, newest first."""
 
     epoch: int
     writer: str
@@ -51,14 +48,14 @@ class IndexFile(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ClaimFile(msgspec.Struct, frozen=True, kw_only=True):
-    """An owner's word that it takes over in this epoch; its name says it all."""
+    """A node's claim to the disk in an epoch. Only the file's name matters."""
 
     epoch: int
     writer: str
 
 
 class UndoFile(msgspec.Struct, frozen=True, kw_only=True):
-    """Local changes that a restore undid, as a `.reg` file that brings them back: text for `reg import`, no seal."""
+    """A plain `.reg` file, without a seal, that reapplies the local changes that a restore undid."""
 
     content: RegFile
 
@@ -78,7 +75,7 @@ class LogRecord(msgspec.Struct, frozen=True):
 
 
 class LogFile(msgspec.Struct, frozen=True, kw_only=True):
-    """The quorum log: the checkpoint that it goes on from, by file name and digest, and the updates since."""
+    """The quorum log: the file name and digest of its base checkpoint, and the updates since."""
 
     checkpoint: str
     digest: str
@@ -95,58 +92,58 @@ Contents = ImageFile | IndexFile | ClaimFile | UndoFile | DatabaseFile | LogFile
 
 
 class ListFolder(msgspec.Struct, frozen=True):
-    """Answered with the names in the folder, sorted; none where the folder is absent."""
+    """List the names in the folder, sorted; empty if the folder is absent."""
 
     folder: str
 
 
 class MakeFolder(msgspec.Struct, frozen=True):
-    """A folder below the root; it is there after a crash once the root is flushed."""
+    """Create a folder under the root. It is durable once the root is flushed."""
 
     folder: str
 
 
 class ReadFile(msgspec.Struct, frozen=True):
-    """Answered with the contents, UNREADABLE, or None where there is no such file."""
+    """Read a file. Result: its contents, UNREADABLE, or None if it does not exist."""
 
     path: str
 
 
 class WriteFile(msgspec.Struct, frozen=True):
-    """A new file, or a new one in place of an old one of that name."""
+    """Create or replace a file."""
 
     path: str
     contents: Contents
 
 
 class FlushFile(msgspec.Struct, frozen=True):
-    """Answered when the file's contents are durable."""
+    """Make the file's contents durable."""
 
     path: str
 
 
 class Rename(msgspec.Struct, frozen=True):
-    """The file `old` is called `new` now, at once and whole; a file of that name is gone. Both in one folder."""
+    """Atomically rename a file within its folder, replacing any file named `new`."""
 
     old: str
     new: str
 
 
 class Link(msgspec.Struct, frozen=True):
-    """The file `old` is called `new` as well; ALREADY_EXISTS where there is a file of that name. Both in one folder."""
+    """Create a hard link within a folder. Result: ALREADY_EXISTS if `new` exists."""
 
     old: str
     new: str
 
 
 class Delete(msgspec.Struct, frozen=True):
-    """The file is gone; none of that name is no error."""
+    """Delete a file if it exists."""
 
     path: str
 
 
 class FlushFolder(msgspec.Struct, frozen=True):
-    """Answered when the names in the folder are durable."""
+    """Make the names in the folder durable."""
 
     folder: str
 
@@ -200,7 +197,7 @@ def _refusal(answer: Any) -> Win32 | None:
 
 
 def carry_out(operation: Op[T], perform: Callable[[Any], Any]) -> T:
-    """Carry an operation of the store out, each effect as `perform` answers it."""
+    """Run an operation to completion, passing each effect to `perform`."""
     answer = None
     while True:
         try:

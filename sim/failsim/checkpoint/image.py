@@ -1,12 +1,12 @@
-"""A file of the store as bytes: a hive that ordinary tools open, and after it whose it is and a digest of it all.
+r"""Binary format of the store's files: a hive that ordinary tools can open, followed by metadata and a checksum.
 
     hive (regf 1.5; empty for an index or a claim)  |  header (JSON)  |  seal (64 bytes)
 
-The seal is the SHA-256 of everything before it, since a hive's own checksum covers its first 508 bytes only, and a
-flipped bit in the data is seen by no reader. Bytes after a hive's last bin are legal; no tool looks at them.
-A checkpoint of the cluster database is such a file as well, its tree that of `HKLM\\Cluster` (a hive: KB 217147).
-An undo file is none of that: it is a `.reg` file as regedit writes it, for a person to read and to import. The quorum
-log is lines: what it is, then a record each, its SHA-256 in front of it; the first names the checkpoint.
+The seal contains the SHA-256 of everything before it, because a hive's own checksum covers only its first 508 bytes.
+Bytes after a hive's last bin are legal, and tools ignore them.
+A cluster database checkpoint has the same format, with the tree of `HKLM\Cluster` (a hive: KB 217147).
+An undo file is a plain `.reg` file as regedit writes it. The quorum log is text: a magic line, then one record per
+line, prefixed with its SHA-256; the first record names the checkpoint.
 Equal contents give equal bytes.
 """
 
@@ -93,7 +93,6 @@ _decoder: msgspec.json.Decoder[Any] = msgspec.json.Decoder(_ImageHeader | _Index
 
 
 def encode(contents: Contents) -> bytes:
-    """The bytes of a file of the store."""
     hive = b""
     header: _ImageHeader | _IndexHeader | _ClaimHeader | _DatabaseHeader
     match contents:
@@ -126,7 +125,7 @@ def encode(contents: Contents) -> bytes:
 
 
 def decode(data: bytes) -> Contents | Unreadable:
-    """What `encode` was given; UNREADABLE where a single bit differs from what it gave (undo files have no seal)."""
+    """Invert `encode`. Return UNREADABLE if any bit differs (except in undo files, which have no seal)."""
     if data.startswith(BOM_UTF16_LE):
         return _undo_file(data)
     if data.startswith(_LOG_MAGIC):

@@ -1,11 +1,10 @@
-"""What an engine owes a checkpointed key beyond the restore before online.
+"""Settings for when the engine saves a checkpoint.
 
-The restore is no switch: "The server MUST restore the registry data ... prior to bringing the resource online"
-(CMRP 3.1.4.3.1.21, .28, .29; fact 5). Everything else is weaker there: to monitor the key and save it when it
-has changed is a SHOULD, and in the sentence before it a MAY; a save at offline is not mentioned at all, only KB 174070
-(fact 1) has it. MSCS does both. An implementation that conforms to the protocol and does no more may do neither.
-
-Assumed:  `saves_on_failure` (facts 73, 143: no document says what becomes of a checkpoint when its resource fails).
+The restore is not optional: "The server MUST restore the registry data ... prior to bringing the resource online" (CMRP
+3.1.4.3.1.21, .28, .29; fact 5). Monitoring the key and saving changes is only a SHOULD there (a MAY in the preceding
+sentence), and only KB 174070 (fact 1) mentions a save at offline. MSCS does both; a minimal conforming implementation
+may do neither.
+Assumed:  `saves_on_failure` (facts 73, 143: no document says what happens to a checkpoint when its resource fails).
 """
 
 from __future__ import annotations
@@ -28,6 +27,6 @@ class Obligations(msgspec.Struct, frozen=True, kw_only=True):
 
 MSCS = Obligations()
 MONITORING = Obligations(saves_on_offline=False)
-"""What is documented of Server 2008 and later (facts 176, 178), and agrees with what was measured there (fact 150)."""
+"""The documented behavior of Server 2008 and later (facts 176, 178), which matches measurements (fact 150)."""
 CONFORMING = Obligations(saves_on_change=False, saves_on_offline=False)
 """The least that MS-CMRP lets a server do."""

@@ -1,21 +1,19 @@
-r"""What to do, at a restore, with local changes since this node last restored or saved the key.
+r"""Restore policies for local changes made since the node last restored or saved the key (three-way merge).
 
-`overwrite`   what MSCS does: the image replaces all (MSDN checkpointing: "overwritten with checkpointed data").
-`quarantine`  the same, but what is about to be lost is first kept as an undo `.reg` file on the quorum disk.
-`merge`       local changes go into a new image first, value by value; what both sides changed differently stays as
-              the checkpoint has it, and the local change is quarantined.
+`overwrite`   as in MSCS, the image replaces everything (MSDN checkpointing: "overwritten with checkpointed data").
+`quarantine`  the same, but local changes are first backed up to an undo `.reg` file on the quorum disk.
+`merge`       local changes are first merged into a new image, value by value. In a conflict the checkpoint wins,
+              and the local change is quarantined.
 
-The last two go beyond the product. To tell a local change from an old image the engine keeps, for each checkpoint and
-on each node, the *base*: the tree that this node last restored or saved. It lies in the node's own registry, in a
-hive that the engine loads as `HKLM\failsim` (RegLoadKey: no program can create a key right below HKLM, fact 96), so
-that it is flushed with the data it describes: a power loss takes both back to the same instant, and never makes an
-old value look like an edit. A base that might be wrong is forgotten: while an image is on its way to the disk, and
-while it replaces the local key.
+Windows has only `overwrite`. To distinguish a local change from an old image, each node keeps a *base* per checkpoint:
+the tree that it last restored or saved. Bases are in the node's own registry, in a hive loaded as `HKLM\failsim`
+(RegLoadKey: programs cannot create a key directly under HKLM, fact 96). They are therefore flushed with the data, so a
+power loss reverts both to the same instant and never makes an old value look like an edit. The base is marked unknown
+while it might be wrong: during a save or a restore.
 
-Holds:    `merge` never brings back what the checkpoint deleted, and loses no local change: each is in the image or
-          in the undo file.
-Assumed:  all of it; on a node without a base (it has never restored or saved the key) everything that differs is
-          taken for a local change, and merged nowhere.
+Holds:    `merge` never resurrects what the checkpoint deleted, and each local change ends up in the image or in the
+          undo file.
+Assumed:  all of it. On a node without a base, every difference counts as a local change, and none is merged.
 """
 
 from __future__ import annotations
@@ -32,7 +30,7 @@ HIVE = KeyPath.parse("failsim")
 
 
 class Policy(StrEnum):
-    """What becomes of local changes at a restore."""
+    """The treatment of local changes at a restore."""
 
     OVERWRITE = "overwrite"
     QUARANTINE = "quarantine"
@@ -45,10 +43,10 @@ def base_key(folder: str, number: int, key: KeyPath) -> KeyPath:
 
 
 class Reconciled(msgspec.Struct, frozen=True):
-    """What a restore is to bring about, and what it costs.
+    """The result of reconciling a local key with its image.
 
-    `tree`: what is to stand in the checkpoint. `taken`: the changes that turn the image into it, from the local key.
-    `lost`: the local changes that the restore undoes all the same, each with what stands locally as its `after`.
+    `tree`: the new checkpoint contents. `taken`: the local changes that were merged into it.
+    `lost`: the local changes that the restore will undo, each with the local data as its `after`.
     """
 
     tree: KeyTree
@@ -70,9 +68,9 @@ def reconcile(base: KeyTree | None, local: KeyTree | None, image: KeyTree, polic
 
 
 def _merged(base: KeyTree, local: KeyTree, image: KeyTree) -> KeyTree:
-    """The image with those local changes that touch nothing which the checkpoint has changed as well.
+    """Return the image plus the local changes that do not conflict with the checkpoint's changes.
 
-    A key that one side deleted goes only where the other left it alone: half a key is what nobody wanted.
+    A key deletion is merged only if the other side left the key unchanged, which avoids partial keys.
     """
     merged = image
     for change in diff(base, local):
@@ -95,7 +93,7 @@ def _merged(base: KeyTree, local: KeyTree, image: KeyTree) -> KeyTree:
 
 
 def _lost(changes: Iterable[Change], local: KeyTree, merged: KeyTree) -> Iterator[Change]:
-    """Those of the local changes that do not stand in the merged tree, as what would bring each back."""
+    """Yield, for each local change missing from `merged`, the change that would reapply it."""
     seen: set[tuple[tuple[str, ...], str | None]] = set()
     for change in changes:
         cell = tuple(map(upcase, change.path)), None if change.name is None else upcase(change.name)

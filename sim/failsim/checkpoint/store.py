@@ -1,22 +1,21 @@
-r"""The store on the quorum disk: images that are never changed, each under a name of its own.
+r"""Crash-safe store of immutable checkpoint images on the quorum disk, with epoch fencing between owners.
 
-    MSCS\quolog.log, Chk001.tmp                       the cluster database's (`failsim.cluster.quorum_log`): left alone
-    MSCS\claim-e6-NODE2                               NODE2 takes the disk over in epoch 6
-    MSCS\index-e6-NODE2                               what it found: the good images of each checkpoint
+    MSCS\quolog.log, Chk001.tmp                       the cluster database (`failsim.cluster.quorum_log`); not touched
+    MSCS\claim-e6-NODE2                               NODE2 takes over the disk in epoch 6
+    MSCS\index-e6-NODE2                               the good images of each checkpoint at that takeover
     MSCS\<resource GUID>\00000001-e6-v12-NODE2.img    version 12 of checkpoint 1, a hive and its digest
     MSCS\<resource GUID>\00000001-undo-1.reg          local changes that a restore undid (policy `quarantine`)
-    MSCS\<resource GUID>\00000001.CPT                 the published copy for ordinary tools, never read as truth
+    MSCS\<resource GUID>\00000001.CPT                 the published copy for ordinary tools; not authoritative
 
-Holds:    an image that was acknowledged is there after any crash, whole; one that was not is there whole or not at
-          all; a checkpoint that was removed stays removed; a file under its final name that does not read is damage,
-          said and kept aside, never repaired in silence; at most one owner's saves are acknowledged at a time.
-How:      write aside, flush, rename, flush the folder. A name in place is a promise: its contents are durable.
-Owners:   each takes the disk over in an epoch of its own: it claims, then looks, then writes down what it found, then
-          looks again. From then on it reads what its index names and what it wrote itself; a stale owner's late image
-          lands under an older epoch and is nobody's. Each acknowledgement is preceded by a look for a newer claim, so
-          that a save which the next owner may have missed is refused instead. Claims are never taken back.
-Assumed:  of a node one cluster service runs at a time: two owners in one epoch differ in their names.
-Docs:     sim/failsim/checkpoint/STORE.md has the sentence for each effect why a crash there is safe.
+Holds:    an acknowledged image survives any crash; an unacknowledged one is complete or absent; a removed checkpoint
+          stays removed; an unreadable file under its final name is reported and kept, never silently repaired; at most
+          one owner's saves are acknowledged at a time.
+How:      write a temporary file, flush, rename, flush the folder. A final name implies durable contents.
+Owners:   each takes over in its own epoch: it claims, scans, writes its index, then rechecks the claims. It then reads
+          only indexed images and its own, so a stale owner's late image is ignored. A save is acknowledged only if no
+          newer claim exists, because the next owner may have missed it. Claims are never withdrawn.
+Assumed:  a node runs one Cluster service at a time, so two owners in one epoch have different names.
+Docs:     sim/failsim/checkpoint/STORE.md explains why a crash at each effect is safe.
 """
 
 from __future__ import annotations
@@ -50,9 +49,9 @@ from failsim.checkpoint.files import (
 from failsim.registry import KeyTree, RegFile, Win32
 
 ASIDE = ".new"
-"""Ends the name of a file that is being written: after a crash it is worth nothing."""
+"""Suffix of a temporary file, which is discarded after a crash."""
 DAMAGED = ".damaged"
-"""Ends the name of an image or index that did not read, kept for whoever wants to look at it."""
+"""Suffix of an unreadable image or index that is kept for inspection."""
 
 
 class Slot(msgspec.Struct, frozen=True):
@@ -69,7 +68,7 @@ class Slot(msgspec.Struct, frozen=True):
 
 
 class Tenure(msgspec.Struct, frozen=True):
-    """One node's ownership of the disk, as the store knows it; `writer` empty: nobody's, good for reading alone."""
+    """A node's period of ownership of the disk. An empty `writer` means read-only access."""
 
     epoch: int
     writer: str
@@ -77,21 +76,21 @@ class Tenure(msgspec.Struct, frozen=True):
 
 
 class Contested(msgspec.Struct, frozen=True):
-    """Somebody else claims the disk in the same epoch, or in a later one: the disk ignores reservations."""
+    """Another node has claimed the same or a later epoch, which means that the disk ignores reservations."""
 
     by: str
     epoch: int
 
 
 class Found(msgspec.Struct, frozen=True):
-    """A take-over: the tenure, and what was found wrong, a sentence each."""
+    """The result of a takeover: the tenure, and a message for each damaged file."""
 
     tenure: Tenure
     damage: tuple[str, ...] = ()
 
 
 class ImageName(msgspec.Struct, frozen=True):
-    """What the name of an image file says."""
+    """The parsed name of an image file."""
 
     number: int
     epoch: int
@@ -102,7 +101,7 @@ class ImageName(msgspec.Struct, frozen=True):
         return f"{self.number:08d}-e{self.epoch}-v{self.version}-{self.writer}.img"
 
 
-# No dot in a writer's name (`file_safe`): `.new` and `.damaged` belong to no name of these.
+# Writer names contain no dot (`file_safe`), so `.new` and `.damaged` files never match these patterns.
 _IMAGE = re.compile(r"(\d{8})-e(\d+)-v(\d+)-([^.]+)\.img")
 _UNDO = re.compile(r"(\d{8})-undo-(\d+)\.reg")
 _CLAIM = re.compile(r"claim-e(\d+)-([^.]+)")
@@ -112,7 +111,7 @@ _DATABASE = re.compile(r"quolog\.log|Chk\d+\.tmp")
 
 @lru_cache(maxsize=4096)
 def image_name(name: str) -> ImageName | None:
-    """The name of an image file taken apart; None for any other file."""
+    """Parse an image file's name; return None for any other file."""
     found = _IMAGE.fullmatch(name)
     return None if found is None else ImageName(int(found[1]), int(found[2]), int(found[3]), found[4])
 
@@ -133,24 +132,24 @@ def file_safe(node: str) -> str:
 
 
 def take_over(node: str) -> Op[Found | Contested | Win32]:
-    """Own the store from now on: claim an epoch, find out what is good, write it down, tidy up.
+    """Take ownership of the store: claim an epoch, find the good images, write the index, and clean up.
 
-    Whatever an earlier owner acknowledged is found, since it looked for this claim before it acknowledged.
+    This finds every save that an earlier owner acknowledged, because that owner checked for this claim first.
     """
     writer = file_safe(node)
     names = yield from list_folder(ROOT)
     epoch = 1 + max(map(_epoch, names), default=0)
     error = yield from put(ROOT, f"claim-e{epoch}-{writer}", ClaimFile(epoch=epoch, writer=writer))
-    # Of two that claim one epoch, each has claimed before it looks: at least one of them sees the other here.
+    # Rivals for one epoch both claim before they check, so at least one sees the other here.
     refusal = (yield from _rival(epoch, writer)) or error
     if refusal is not None:
         return refusal
     found = yield from as_left()
     tenure = Tenure(epoch, writer, found.tenure.index)
     error = yield from _write_down(tenure)
-    # A later owner's claim may be older than this index: it may count on images that this owner knows nothing of.
-    # Without one, every later owner starts from this index, so that what it lists is all of earlier epochs that
-    # anybody will ever read: from here on the rest of them can be deleted, however slowly.
+    # A later owner may have claimed before this index was written, and may rely on images unknown to this owner.
+    # If there is no such claim, every later owner starts from this index. No other image of an earlier epoch
+    # will ever be read, so those can be deleted at any time from here on.
     # Shown by tests/crashes/enumerate.py, races "two take-overs" and "a stale save and two take-overs".
     refusal = (yield from newer_claim(epoch)) or error
     if refusal is not None:
@@ -160,7 +159,7 @@ def take_over(node: str) -> Op[Found | Contested | Win32]:
 
 
 def as_left() -> Op[Found]:
-    """The store as its last owner left it, for a node that cannot write, or not yet: a tenure to read with."""
+    """Scan the store without writing to it, and return a read-only tenure."""
     before, damage = yield from _newest_index()
     listed = {} if before is None else before.index
     index: dict[str, tuple[str, ...]] = {}
@@ -175,7 +174,7 @@ def as_left() -> Op[Found]:
             damage += tuple(
                 _unread(folder, name) if name in there else f"image {folder}/{name} is gone" for name in bad
             )
-            # A newest image that does not read stays listed: whoever loads it has to hear of the damage.
+            # An unreadable newest image stays listed, so that a later load reports the damage.
             names = (*(name for name in bad if name == candidates[0]), *good)
             if names:
                 index[f"{folder}/{number}"] = names
@@ -183,16 +182,15 @@ def as_left() -> Op[Found]:
 
 
 def newer_claim(epoch: int) -> Op[Contested | None]:
-    """The claim to the latest epoch after this one, if there is any: the owner of this one is a stale one."""
+    """Return the latest claim after `epoch`, if any. It means that this epoch's owner is stale."""
     newest = max((yield from _claims()), default=(0, ""))
     return Contested(newest[1], newest[0]) if newest[0] > epoch else None
 
 
 def _rival(epoch: int, writer: str) -> Op[Contested | None]:
-    """Another owner's claim to this epoch or a later one, if there is any.
+    """Return another owner's claim to this epoch or a later one, if any.
 
-    Asked before an owner is one. Later it need not fear a claim to its own epoch: that was made after it had looked,
-    and whoever made it sees its claim and gives way.
+    Only a takeover needs this check: a node that claims the same epoch later sees this claim and yields.
     """
     others = [claim for claim in (yield from _claims()) if claim[0] >= epoch and claim != (epoch, writer)]
     return Contested(max(others)[1], max(others)[0]) if others else None
@@ -204,7 +202,7 @@ def _claims() -> Op[list[tuple[int, str]]]:
 
 
 def _newest_index() -> Op[tuple[Tenure | None, tuple[str, ...]]]:
-    """The last take-over that was completed; where its index does not read, none, and that is said."""
+    """Return the last completed takeover, or None and a damage message if its index is unreadable."""
     indexes = [found for found in map(_INDEX.fullmatch, (yield from list_folder(ROOT))) if found is not None]
     newest = max(indexes, key=lambda found: int(found[1]), default=None)
     if newest is None:
@@ -216,7 +214,7 @@ def _newest_index() -> Op[tuple[Tenure | None, tuple[str, ...]]]:
 
 
 def _write_down(tenure: Tenure) -> Op[Win32 | None]:
-    """Make the index durable, and the names that it lists before it: their writer may have been killed too early."""
+    """Make the index durable. First flush the folders it lists, as their writer may have died before doing so."""
     for folder in sorted({place.partition("/")[0] for place in tenure.index}):
         error = yield from flush_folder(folder)
         if error is not None:
@@ -226,9 +224,9 @@ def _write_down(tenure: Tenure) -> Op[Win32 | None]:
 
 
 def _sweep(tenure: Tenure) -> Op[tuple[str, ...]]:
-    """Delete what this tenure does not need, publish again what is not published as it stands; what did not read.
+    """Delete unneeded files and refresh the published copies. Return damage messages.
 
-    Only what is of earlier epochs: by the time this runs, a slow owner may be a stale one.
+    Only files of earlier epochs are deleted, because a slow owner may be stale by now.
     """
     unread: tuple[str, ...] = ()
     for name in (yield from list_folder(ROOT)):
@@ -237,7 +235,7 @@ def _sweep(tenure: Tenure) -> Op[tuple[str, ...]]:
         elif name.endswith(DAMAGED) or _DATABASE.fullmatch(name) or _epoch(name) >= tenure.epoch:
             continue
         elif _INDEX.fullmatch(name):
-            yield from _drop(ROOT, name)  # one that does not read has been said, or is older than one that does
+            yield from _drop(ROOT, name)  # an unreadable one was already reported, or is older than a readable one
         else:
             yield from delete(name)
     return unread
@@ -264,7 +262,7 @@ def _sweep_folder(tenure: Tenure, folder: str) -> Op[tuple[str, ...]]:
 
 
 def _drop(folder: str, name: str) -> Op[tuple[str, ...]]:
-    """A superseded image or index goes; one that does not read is kept aside, and that is said."""
+    """Delete a superseded image or index. If it is unreadable, rename it and return a damage message instead."""
     path = f"{folder}/{name}" if folder else name
     if not isinstance((yield from read_file(path)), Unreadable):
         yield from delete(path)
@@ -281,10 +279,10 @@ def _unread(folder: str, name: str) -> str:
 
 
 def load(tenure: Tenure, slot: Slot) -> Op[Image | Contested | Win32]:
-    """The newest image that reads; `damaged` where a newer one did not.
+    """Return the newest readable image, marked `damaged` if a newer one was unreadable.
 
-    FILE_NOT_FOUND where there is none or it was removed, REGISTRY_CORRUPT where none reads; Contested where another
-    owner may have dropped what this one would read.
+    Errors: FILE_NOT_FOUND if there is none or it was removed, REGISTRY_CORRUPT if none is readable, Contested if
+    another owner may have deleted it.
     """
     image = yield from _load(tenure, slot)
     if not tenure.writer or (isinstance(image, Image) and not image.damaged):
@@ -306,9 +304,9 @@ def _load(tenure: Tenure, slot: Slot) -> Op[Image | Win32]:
 
 
 def _candidates(names: Iterable[ImageName], tenure: Tenure | None, place: str) -> list[str]:
-    """The images that count, newest first: this owner's own, then what it found; a stale owner's are none of them.
+    """Return the valid image names, newest first: this owner's, then the indexed ones, never a stale owner's.
 
-    That the writer is compared too changes nothing as long as one owner at the most gets past `_rival` in an epoch.
+    Comparing the writer is redundant as long as at most one owner per epoch gets past `_rival`.
     """
     if tenure is None:
         return [str(name) for name in sorted(names, key=lambda each: (each.epoch, each.version), reverse=True)]
@@ -318,9 +316,9 @@ def _candidates(names: Iterable[ImageName], tenure: Tenure | None, place: str) -
 
 
 def _readable(folder: str, candidates: list[str], most: int) -> Op[tuple[list[str], list[str]]]:
-    """The first candidates that read, `most` at the most, and those that should and do not; a removal ends the search.
+    """Return up to `most` readable candidates, and the damaged ones. A tombstone ends the search.
 
-    The first one has to be there. Of the others one may be listed and gone: what an owner supersedes it drops.
+    The first candidate must exist. Later ones may be missing, because an owner deletes the images it supersedes.
     """
     good: list[str] = []
     bad: list[str] = []
@@ -347,9 +345,9 @@ def next_version(slot: Slot) -> Op[int]:
 
 
 def save(tenure: Tenure, slot: Slot, tree: KeyTree | None) -> Op[ImageFile | Contested | Win32]:
-    """Make an image durable; `tree` None: the checkpoint is removed, durably. What is answered is acknowledged.
+    """Durably store an image, or a tombstone if `tree` is None. Returning the image acknowledges the save.
 
-    Contested where another owner has claimed the disk meanwhile: whether the image landed or not, nobody will read it.
+    Return Contested if another owner has claimed the disk meanwhile; the image, if it was stored, is then never read.
     """
     assert tenure.writer, f"{slot.key} cannot be saved: no node owns the quorum disk"
     version = yield from next_version(slot)
@@ -370,15 +368,15 @@ def save(tenure: Tenure, slot: Slot, tree: KeyTree | None) -> Op[ImageFile | Con
 
 
 def _make_folder(folder: str) -> Op[Win32 | None]:
-    """A folder that is there and stays: one that is there may have been made when its flush was refused."""
+    """Create a folder durably. Flush even if it exists, because an earlier flush may have failed."""
     error = None if folder in (yield from list_folder(ROOT)) else (yield from make_folder(folder))
     return error or (yield from flush_folder(ROOT))
 
 
 def tidy(tenure: Tenure, image: ImageFile) -> Op[tuple[str, ...]]:
-    """After a save: publish the image, drop what it supersedes but for the one to fall back to; what did not read.
+    """Publish a saved image and delete superseded ones, keeping one fallback. Return damage messages.
 
-    After a removal all goes, the note of the removal last: as long as it is there it is the newest.
+    After a removal no fallback is kept. The tombstone is deleted last, so it stays the newest while it exists.
     """
     slot = Slot(image.folder, image.number, image.key)
     names = _by_number((yield from list_folder(slot.folder))).get(slot.number, [])
@@ -398,7 +396,7 @@ def tidy(tenure: Tenure, image: ImageFile) -> Op[tuple[str, ...]]:
 
 
 def publish(tenure: Tenure, image: ImageFile) -> Op[None]:
-    r"""Make `0000000N.CPT` a copy of the image, for ordinary tools. A failure loses nothing: it is not the truth."""
+    """Copy the image to `0000000N.CPT` for ordinary tools. A failure is harmless: the copy is not authoritative."""
     path = Slot(image.folder, image.number, image.key).published
     if (yield from read_file(path)) == image:
         return
@@ -416,7 +414,7 @@ def quarantine(tenure: Tenure, slot: Slot, content: RegFile) -> Op[str | Contest
     error = yield from write_file(aside, UndoFile(content=content))
     error = error or (yield from flush_file(aside))
     if error is None:
-        # Another owner's file of that number stays: it may have been answered.
+        # Never overwrite another owner's file: it may have been acknowledged.
         while (error := (yield from link(aside, f"{slot.folder}/{_undo(slot, number)}"))) is Win32.ALREADY_EXISTS:
             number += 1
     error = error or (yield from flush_folder(slot.folder))
@@ -429,13 +427,13 @@ def _undo(slot: Slot, number: int) -> str:
 
 
 def undo_file(folder: str, name: str) -> Op[RegFile | None]:
-    """What `quarantine` kept under this name; None where there is no such file."""
+    """Return the undo file that `quarantine` stored under this name, or None."""
     contents = (yield from read_file(f"{folder}/{name}")) if _UNDO.fullmatch(name) else None
     return contents.content if isinstance(contents, UndoFile) else None
 
 
 def put(folder: str, name: str, contents: Contents, aside: str = "") -> Op[Win32 | None]:
-    """A file that is there whole, under its name, or not at all; written aside under a name of this owner's own."""
+    """Write a file atomically and durably, through a temporary file whose name is unique to this owner."""
     below = f"{folder}/" if folder else ""
     path, aside = below + name, below + (aside or name) + ASIDE
     for step in (write_file(aside, contents), flush_file(aside), rename(aside, path), flush_folder(folder)):
@@ -449,7 +447,7 @@ def put(folder: str, name: str, contents: Contents, aside: str = "") -> Op[Win32
 
 
 def aside_name(tenure: Tenure, name: str) -> str:
-    """The name under which an owner writes a file whose own name says nothing of owners."""
+    """Return this owner's temporary name for a file whose final name includes no owner."""
     return f"{name}-e{tenure.epoch}-{tenure.writer}"
 
 

@@ -1,1 +1,1 @@
-"""Histories: typed events, their JSON lines, the provenance ledger, and the words of verdicts."""
+"""Run histories: typed events, their JSON Lines format, the provenance ledger, and verdict enums."""

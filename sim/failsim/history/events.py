@@ -24,7 +24,7 @@ FORMAT = 1
 """The version of the history's form, in `Begin.format`."""
 
 OPERATOR = "operator"
-"""Who typed a command, where it was no application."""
+"""The `by` of a command that no application ran."""
 
 
 class Change(StrEnum):
@@ -41,8 +41,8 @@ class Trigger(StrEnum):
     ADDED = "added"
     CHANGE = "change"
     OFFLINE = "offline"
-    FAILURE = "failure"  # by an engine that is told to save then
-    MERGE = "merge"  # by a policy that the product does not have
+    FAILURE = "failure"  # only with `saves_on_failure`
+    MERGE = "merge"  # only with the `merge` policy, which Windows does not have
 
 
 class ErrorCode(msgspec.Struct, frozen=True):
@@ -156,10 +156,10 @@ class Completed(Event, frozen=True, kw_only=True, tag="completed"):
 
 
 NO_COMMAND = "not a recognized command, so its effect is unknown"
-"""Why a sentence of a ticket was passed over."""
+"""The reason given for skipping a sentence of a ticket."""
 
 CHANGED_NOTHING = "changed nothing"
-"""How it begins what is said of a script whose conditions lead past all that it would change."""
+"""The start of the message for a script whose conditions skipped all of its changes."""
 
 
 class PassedOver(Event, frozen=True, kw_only=True, tag="passed-over"):

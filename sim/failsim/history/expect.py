@@ -1,4 +1,4 @@
-"""What a scenario expects of its run; part of the history's `begin`, so that a history alone can be judged."""
+"""A scenario's expectations. They are stored in the `begin` event, so that a history can be judged on its own."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ class Expect(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def stated(self) -> bool:
-        """Whether anything is expected: where nothing is, a run that fails nothing shows nothing."""
+        """Whether there are any expectations. Without them, a passing run proves nothing."""
         return self != Expect()
 
 

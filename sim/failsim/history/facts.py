@@ -1,7 +1,7 @@
-"""What happened in a history, without the words: how runs are recognised again by tokens and by the folders of sweeps.
+"""A stable fingerprint of a history, which tokens and sweep folders use to recognize a run.
 
-A new kind of event, a new field or a sentence that is worded better changes no fact. What is a fact is listed here, and
-nothing is ever added to it or taken away: whatever was stored would be recognised no more.
+New event kinds, new fields and reworded messages do not affect it. Never change `FACTS`: stored fingerprints would no
+longer match.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ FACTS: dict[type, tuple[str, ...]] = {
     events.Fault: ("fault",),
     events.End: ("reason",),
 }
-"""The fields that count, by the kind of event; its time and node always do."""
+"""The fingerprinted fields of each event kind, in addition to its time and node."""
 
 
 def facts_digest(history: Iterable[AnyEvent]) -> str:

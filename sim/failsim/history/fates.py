@@ -1,7 +1,6 @@
-"""The words of a verdict: what became of a write, and why (sim/docs/reference/fates.md).
+"""Verdict enums: the fate of a write and its cause (sim/docs/reference/fates.md).
 
-They live beside the history, because scenarios name them (`expect:`), the judge decides them and
-reports print them, and none of these three rooms knows another.
+They are here because scenarios (`expect:`), the judge and the reports all need them and do not import each other.
 """
 
 from __future__ import annotations

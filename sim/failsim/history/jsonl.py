@@ -1,7 +1,7 @@
-"""Histories as JSON lines, one event a line, and back: equal histories give equal bytes.
+r"""Deterministic serialization of histories to and from JSON Lines, one event per line.
 
-Times are decimal seconds there and integer microseconds here; keys of writes begin with `HKLM\\`; data of values is
-written exactly, so that a reader needs nothing else. Errors: `HistoryError` names the line.
+Times are decimal seconds in JSON and integer microseconds in memory. Keys of writes start with `HKLM\`, and value data
+is stored losslessly. `HistoryError` names the invalid line.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ WRITES = ("writes", "undone", "replaced")
 """Fields that are numbers of writes, of which there may be thousands in each event."""
 
 ONLY_IF_SAID = ("nodes", "logged", "loaded", "image_left", "assumed", "is_change")
-"""Fields that most events have no use for: left out where they say nothing."""
+"""Optional fields, omitted when empty or false."""
 _FORMS = {
     kind: (tag, tuple(name for name in kind.__struct_fields__ if name not in ("id", "at", "node", "because")))
     for tag, kind in _KINDS.items()
@@ -44,7 +44,7 @@ def digest(history: Iterable[AnyEvent]) -> str:
 
 
 def from_lines(data: bytes) -> tuple[AnyEvent, ...]:
-    """The history that these bytes say. Raises HistoryError for what is none."""
+    """Parse a history. Raise HistoryError if it is invalid."""
     return tuple(_events(data.split(b"\n")))
 
 
@@ -149,7 +149,7 @@ def _event(fields: dict[str, Any]) -> AnyEvent:
 
 
 def _value(found: Any) -> dict[str, Any] | None:
-    """What `msgspec` makes a Value of."""
+    """Convert JSON value data to the fields from which `msgspec` builds a Value."""
     value = None if found is None else Value.from_exact(found)
     return None if value is None else {"type": value.type, "data": value.data}
 

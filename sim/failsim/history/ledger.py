@@ -1,13 +1,13 @@
-"""The provenance ledger: which writes' data stands in which place, fed by events alone.
+r"""The provenance ledger: tracks, from events alone, which writes are in effect in which place.
 
-Places:   the registry of each node, each checkpoint image, each node's copy of the cluster database (`HKLM\\Cluster`),
-          and what the quorum disk has of that: its checkpoint with the quorum log, which is one place.
-Cell:     one value of one key, or the key itself (None); names folded, since Windows ignores their case.
-Stands:   a write stands in a place from when it is made there, or a save or restore brings it there, until
-          different data replaces it. Equal data ends nothing: both stand.
-Assumed:  what an image holds that nobody has read (`Begin.assumed`), wherever a restore takes it. A write that stands
-          only if the assumption is right is `doubted`, and stands no more.
-Holds:    the ledger keeps each place's tree beside the registries, so a tree's value stays data alone.
+Places:   each node's registry, each checkpoint image, each node's copy of the cluster database (`HKLM\Cluster`), and
+          the quorum disk's copy (its checkpoint and the quorum log together).
+Cell:     one value of one key, or the key itself (None). Names are case-folded, as Windows ignores case.
+Standing: the writes in effect in each cell. A write is in effect from when it is made, saved or restored there until
+          different data replaces it. After a write of equal data, both are in effect.
+Assumed:  the contents of an image that was never read (`Begin.assumed`), wherever it is restored. A write that survives
+          only if that assumption is right moves from `standing` to `doubted`.
+Holds:    the ledger keeps its own tree for each place, so registry values carry no provenance.
 """
 
 from __future__ import annotations
@@ -54,13 +54,13 @@ DATABASE = "CLUSTER"
 
 
 class HistoryError(ValueError):
-    """A history that no world can have written: it does not follow from its own events."""
+    """A history is malformed or contradicts its own events."""
 
 
 class Image(msgspec.Struct, frozen=True):
-    """What a checkpoint holds: the tree of its key, the writes that stand in it, and below which keys it is assumed.
+    """A checkpoint's tree, the writes in effect in it, and the keys whose contents are assumed.
 
-    `writes`: all that stand in it, in order; each stands in one cell.
+    `writes`: the IDs in `standing`, sorted; each belongs to one cell.
     """
 
     version: int
@@ -70,12 +70,12 @@ class Image(msgspec.Struct, frozen=True):
     writes: tuple[int, ...] = ()
 
     def is_known(self, at: Cell) -> bool:
-        """Whether what it has there was read, or written."""
+        """Return whether the cell's data was read or written, rather than assumed."""
         return bool(self.standing.get(at)) or not _assumes(self.assumed, at)
 
 
 class Place(msgspec.Struct, eq=False):
-    """A tree, the writes that stand in it, and below which keys it is assumed."""
+    """A tree, the writes in effect in it, and the keys whose contents are assumed."""
 
     tree: KeyTree
     standing: Standing = {}
@@ -85,7 +85,7 @@ class Place(msgspec.Struct, eq=False):
         return Place(self.tree, self.standing.copy(), self.assumed)
 
     def is_known(self, at: Cell) -> bool:
-        """Whether what it has there was read, or written."""
+        """Return whether the cell's data was read or written, rather than assumed."""
         return bool(self.standing.get(at)) or not _assumes(self.assumed, at)
 
     def value_at(self, key: KeyPath, name: str | None) -> object:
@@ -102,11 +102,11 @@ def cell(key: KeyPath, name: str | None) -> Cell:
 
 
 _CHANGING = frozenset({dict, set, Place})
-"""What a copy of a ledger has of its own. A place that was flushed never changes."""
+"""The mutable types that `Ledger.copy` must copy. Flushed places never change and are shared."""
 
 
 class Ledger:
-    """What stands where. `take` is its only door: it reads an event and fills in what only a ledger knows."""
+    """The writes in effect in every place. All events enter through `take`, which adds their provenance."""
 
     def __init__(self, begin: Begin) -> None:
         self.begin = begin
@@ -149,7 +149,7 @@ class Ledger:
         return self.copies[node] if key.folded[:1] == (DATABASE,) else self.nodes[node]
 
     def take(self, event: AnyEvent) -> AnyEvent:
-        """The event with `replaced`, `writes` and `undone` filled in; the ledger moves on by it."""
+        """Apply the event, and return it with `replaced`, `writes` and `undone` filled in."""
         taker = _TAKERS.get(type(event))
         return event if taker is None else taker(self, event)
 
@@ -212,12 +212,12 @@ class Ledger:
         return msgspec.structs.replace(event, writes=self._done(event.save).writes)
 
     def _done(self, save: int) -> Image:
-        """The image of a save that is under way no more."""
+        """Remove and return the image of a finished save."""
         self.saving_of.pop(save)
         return self.saving.pop(save)
 
     def _merged(self, event: Merged) -> AnyEvent:
-        """The newest image, with what stands locally in place of what is changed in it."""
+        """Prepare the merged image: the newest image with the local changes and their writes applied."""
         before = self.newest[event.resource, event.key]
         assert event.node is not None
         local, key = self.nodes[event.node], physical(event.key)
@@ -262,7 +262,7 @@ class Ledger:
         return msgspec.structs.replace(event, writes=image.writes, undone=tuple(sorted(undone)))
 
     def _doubt(self, place: Place, image: Image, key: KeyPath) -> None:
-        """The writes that a restore has left alone only if the image holds what is assumed."""
+        """Move to `doubted` the writes that survive the restore only if the assumed image is right."""
         for at, ids in _below(place.standing, key).items():
             if not image.is_known(at):
                 del place.standing[at]
@@ -353,7 +353,7 @@ class Ledger:
         return event
 
     def _elsewhere(self, node: str) -> set[int]:
-        """The writes that stand in some image, or on another node."""
+        """Return the writes that are in effect in an image, on the quorum disk or on another node."""
         places = [image.standing for image in self.newest.values()]
         places += [place.standing for name, place in self.nodes.items() if name != node]
         places += [place.standing for name, place in self.copies.items() if name != node]
@@ -371,12 +371,12 @@ class Ledger:
         standing = dict(before.standing)
         for at, ids in now.standing.items():
             standing[at] = _merged(standing.get(at, ()), ids)
-        if event.to == "setup":  # the disk is gone with all that stood on it, equal or not
+        if event.to == "setup":  # the disk is lost with all its writes, even those whose data is unchanged
             copy = self.copies[event.node]
             held = (*standing.values(), *copy.standing.values())
             gone = {*undone, *(write for ids in held for write in ids)}
             self.copies[event.node] = Place(self._database)
-            undone = sorted(gone - self._elsewhere(event.node))  # lost is only what had its only copy here
+            undone = sorted(gone - self._elsewhere(event.node))  # only writes without another copy are lost
             standing = {}
         self.nodes[event.node] = Place(before.tree, standing, before.assumed)
         self.flushed[event.node] = self.nodes[event.node].copy()
@@ -416,7 +416,7 @@ def _make(place: Place, event: Write) -> tuple[int, ...]:
         replaced = place.standing.pop(at, ())
         place.standing[at] = (event.write,)
     if tree is None and event.change is not Change.DELETE:
-        # The missing keys above come to be with it: no writes of their own, but their absence ends here.
+        # Missing parent keys are created implicitly, which replaces any writes that deleted them.
         for depth in range(1, len(event.key) + (event.value is not None)):
             above = event.key.folded[:depth]
             if (above, None) in place.standing and place.tree.at(event.key.names[:depth]) is None:
@@ -461,7 +461,7 @@ def _assumes(assumed: tuple[KeyPath, ...], at: Cell) -> bool:
 
 
 def _below(standing: Standing, key: KeyPath) -> Standing:
-    """What stands there in the key, or below it."""
+    """Return the entries for `key` and its subkeys."""
     depth, folded = len(key), key.folded
     keys = {at[0] for at in standing}
     inside = {names for names in keys if names[:depth] == folded}
@@ -471,14 +471,14 @@ def _below(standing: Standing, key: KeyPath) -> Standing:
 
 
 def _stored(image: KeyTree, key: KeyPath, at: Cell) -> bool:
-    """Whether an image without the volatile keys still speaks for this cell (a volatile key is never saved)."""
+    """Return whether the cell exists in the image, which omits volatile keys."""
     names, name = at
     tree = image.at(names[len(key) :])
     return tree is not None and (name is None or tree.value(name) is not None)
 
 
 def _with_equal(image: Image, before: Image, key: KeyPath) -> Image:
-    """The new image, with those writes of the older one whose data it holds as well: equal data ends nothing."""
+    """Return the new image, plus the writes of the older one whose data is unchanged."""
     if image.writes[: len(before.writes)] == before.writes or set(before.writes) <= set(image.writes):
         return image
     here = image.standing

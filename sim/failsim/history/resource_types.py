@@ -1,7 +1,7 @@
-"""The types of a cluster's resources by the product's names, and which service one runs (facts 2, 61, 62, 187, 188).
+"""Cluster resource types by their Windows names, and the service that each runs (facts 2, 61, 62, 187, 188).
 
 Modelled: a disk has no checkpoints, and a Generic Application no service.
-Assumed:  all others come and go like a Generic Service, and a type that is not listed is given as one.
+Assumed:  all other types behave like a Generic Service, and an unlisted type is given as one.
 """
 
 from __future__ import annotations
@@ -56,11 +56,11 @@ _INSTANCES: dict[str, tuple[str, str]] = {
     ResourceType.SQL_SERVER: ("MSSQLSERVER", "MSSQL$"),
     ResourceType.SQL_SERVER_AGENT: ("SQLSERVERAGENT", "SQLAgent$"),
 }
-"""The service of the default instance, and what the name of another instance stands behind."""
+"""The default instance's service name, and the prefix for a named instance."""
 
 
 def service_of(kind: str, private: Callable[[str], object]) -> str | None:
-    """The service of a resource of that type; None where its private properties, by their names, do not tell it."""
+    """Return the resource's service name, or None if its private properties do not determine it."""
     named = private("ServiceName")
     if isinstance(named, str) and named:
         return named

@@ -1,8 +1,7 @@
-"""The JSON Schema of a history's line: what `--history` writes, for tools in other languages.
+"""The JSON Schema of one line of `--history` output, for tools in other languages.
 
-Made from the typed events, so that it cannot differ from them; what JSON lines write otherwise
-(`failsim.history.jsonl`: times in seconds, keys and data as text) is said here. Fields may be added in later versions,
-so more than these are allowed; those that are here are always there, but for `node` and those of `ONLY_IF_SAID`.
+It is generated from the event classes, then adjusted to match `failsim.history.jsonl` (times in seconds, keys and data
+as text). Later versions may add fields. All listed fields are required, except `node` and `ONLY_IF_SAID`.
 """
 
 from __future__ import annotations
@@ -77,7 +76,7 @@ def _ours(kind: type) -> Schema:
 
 
 def _as_written(event: Schema) -> None:
-    """What all kinds have in common, as a line has it: every field is there, but for those that would say nothing."""
+    """Adjust an event's schema to the serialized form: set the common fields and the required ones."""
     fields = event["properties"]
     fields["at"] = SECONDS
     fields["node"] = {"type": "string"}

@@ -1,6 +1,6 @@
-"""The Windows registry as data: values, names, immutable trees, Win32 verbs, `.reg` text, hive files.
+"""The Windows registry as data: values, names, immutable trees, Win32 operations, `.reg` text and hive files.
 
-What the other rooms say `from failsim.registry import ...` for. It knows nothing of clusters, clocks or disks.
+This package is independent of clusters, clocks and disks.
 """
 
 from failsim.registry.hive import HiveError

@@ -1,11 +1,10 @@
-"""Windows' upper-casing of one UTF-16 unit to one, frozen as data so that every Python agrees.
+"""Windows' uppercase table for UTF-16 code units, stored as data so that every Python version agrees.
 
-`str.upper` is wrong for 54 characters of the BMP (ß, µ, ı, ſ, ς, ᾀ ...), and Python's tables grow with each
-Unicode: one rule (`by_the_rule` in the test; equal to an independent copy of the Windows table on all 63,488
-units that are no surrogates), gives the same 1,163 pairs on Python 3.11 to 3.13 and others from Unicode 16 on.
-
-Holds:  surrogates and characters beyond the BMP stay as they are.
-Shown:  tests/registry/test_names.py, which also proves the pairs against the rule.
+`str.upper` differs from Windows for 54 BMP characters (ß, µ, ı, ſ, ς, ᾀ ...), and its tables grow with each Unicode
+version. The rule `by_the_rule` in the test matches an independent copy of the Windows table on all 63,488 non-surrogate
+units. It gives these 1,163 pairs on Python 3.11 to 3.13, but others from Unicode 16 on.
+Holds:  surrogates and characters beyond the BMP are unchanged.
+Tested: tests/registry/test_names.py, which also checks the pairs against the rule.
 """
 
 from __future__ import annotations

@@ -1,9 +1,8 @@
-"""Hive files and `.reg` files as one thing: a tree, read from either by its content, and written as either.
+"""Read, compare and convert hive files and `.reg` files through a common tree. The format is detected by content.
 
-Paths:    a hive does not say where it is mounted, a `.reg` file does. Its top key (the deepest that all its keys lie
-          at or below) stands for a hive's root, unless another is named.
-Deleting: `[-KEY]` and `"Name"=-` change nothing in a registry that is empty, so a tree does not show them; how many
-          there are is told.
+Paths:    a `.reg` file records its location, a hive does not. The `.reg` file's top key (the deepest common ancestor of
+          its keys) corresponds to the hive's root, unless the caller names another.
+Deleting: `[-KEY]` and `"Name"=-` have no effect on an empty registry, so they are only counted.
 """
 
 from __future__ import annotations
@@ -31,7 +30,7 @@ from failsim.registry.values import Type, Value
 from failsim.text import WESTERN
 
 MOUNTED = KeyPath.parse(r"SOFTWARE\Hive")
-"""Where a hive is said to be when nobody says it."""
+"""The default mount point of a hive."""
 
 
 OtherClass = tuple[tuple[str, ...], str | None, str | None]
@@ -43,7 +42,7 @@ class FileError(ValueError):
 
 
 class RegistryFile(msgspec.Struct, frozen=True):
-    """What a file holds: the tree of its root, where that is in HKEY_LOCAL_MACHINE (a `.reg` file), what it deletes."""
+    """A parsed file: its tree, its location in HKEY_LOCAL_MACHINE (`.reg` only), and its number of deletions."""
 
     source: str
     tree: KeyTree
@@ -87,11 +86,11 @@ def _reg_file(data: bytes, source: str, key: KeyPath | None, code_page: int) -> 
 
 
 SAID = 5
-"""How many remarks on one file are said."""
+"""The maximum number of warnings shown per file."""
 
 
 def remarks_on(file: RegistryFile | RegFile, source: str) -> list[str]:
-    """What is to be said of a file: a line each, with its place, and how many more there are."""
+    """Format a file's warnings, one per line with its position, plus a count of those omitted."""
     lines = [f"{source}:{each.line}:{each.column}: {each.message}" for each in file.remarks[:SAID]]
     more = len(file.remarks) - len(lines)
     return [*lines, f"{source}: further warnings not shown: {more}"] if more else lines
@@ -100,7 +99,7 @@ def remarks_on(file: RegistryFile | RegFile, source: str) -> list[str]:
 def read_two(
     first: tuple[bytes, str], second: tuple[bytes, str], key: KeyPath | None, code_page: int = WESTERN
 ) -> tuple[RegistryFile, ...]:
-    """Two files to be compared: of two `.reg` files the same key, the deepest that all of both lie at or below."""
+    """Read two files for comparison. Two `.reg` files are both rooted at their deepest common key."""
     files = tuple(read_file(data, source, key, code_page) for data, source in (first, second))
     tops = [file.key for file in files if file.key is not None]
     if key is not None or len(tops) < 2 or tops[0] == tops[1]:
@@ -109,9 +108,9 @@ def read_two(
 
 
 def differences(before: RegistryFile, after: RegistryFile) -> Iterator[Change]:
-    """What turns one into the other, classes aside.
+    """Yield the changes from `before` to `after`, ignoring class names.
 
-    A `.reg` file writes a text in quotes whether or not its data ends in a null: beside one, that is no difference.
+    If either is a `.reg` file, a missing final null is ignored too, because quoted strings do not record it.
     """
     exported = before.key is not None or after.key is not None
     for change in diff(without_classes(before.tree), without_classes(after.tree)):
@@ -145,7 +144,7 @@ _ENDS = {Type.SZ: 2, Type.EXPAND_SZ: 2, Type.MULTI_SZ: 4}
 
 
 def with_end(value: Value) -> Value:
-    """A text or a list that was stored without its last null, with it; any other value itself."""
+    """Return a string or multi-string value with its missing final null added; other values unchanged."""
     wanted = bytes(_ENDS[Type(value.type)]) if value.type in _ENDS else b""
     if not wanted or len(value.data) % 2 or value.data.endswith(wanted) or value.data == b"\0\0":
         return value
@@ -153,7 +152,7 @@ def with_end(value: Value) -> Value:
 
 
 def common(keys: Iterable[KeyPath]) -> KeyPath:
-    """The deepest key that all of them lie at or below."""
+    """Return the deepest common ancestor of the keys."""
     first, *others = sorted(keys)
     depth = len(first)
     for other in others:

@@ -1,10 +1,10 @@
-"""The hive file format (regf), in which Windows keeps a registry on disk: what its reader and its writer share.
+"""The hive file format (regf): constants and helpers shared by the reader and the writer.
 
-Layout:   a base block of 4096 bytes, then bins ("hbin") of whole pages, each filled with cells. A cell's size stands
-          before it, negative where it is in use. Records point at cells by their offset from the first bin.
-Records:  `nk` a key, `lf`, `lh`, `li`, `ri` lists of its subkeys, `vk` a value, `db` data over 16344 bytes,
-          `sk` a security descriptor; lists of values, data and class names are bare cells.
-Versions: 1.3 (NT 4.0: `lf`, no `db`), 1.4, 1.5 (XP and later: `lh`, `db`). 1.6, and 1.2 and older, are refused.
+Layout:   a base block of 4096 bytes, then bins ("hbin") of whole pages, each filled with cells. A cell starts with its
+          size, negative if it is in use. Records refer to cells by their offset from the first bin.
+Records:  `nk` a key, `lf`, `lh`, `li`, `ri` lists of its subkeys, `vk` a value, `db` data over 16344 bytes, `sk` a
+          security descriptor; lists of values, data and class names are bare cells.
+Versions: 1.3 (NT 4.0: `lf`, no `db`), 1.4, 1.5 (XP and later: `lh`, `db`). 1.6, and 1.2 and older, are rejected.
 Units:    offsets in `HiveError` count from the file's first byte, those within the file from its first bin.
 Facts:    the "Windows registry file format specification" of M. Suhanov; limits fact 95.
 """
@@ -30,7 +30,7 @@ KEY_NAME_LIMIT = 255  # UTF-16 units, as the next
 VALUE_NAME_LIMIT = 16_383
 
 ROOT_FLAGS = 0x000C  # the hive's entry, not to be deleted
-PREDEFINED = 0x0040  # a key that stands for a handle: its count of values is none (specification, "Key node")
+PREDEFINED = 0x0040  # a predefined handle: its value count field is not a count (specification, "Key node")
 KEY_COMP_NAME = 0x0020
 VALUE_COMP_NAME = 0x0001
 INLINE = 0x80000000
@@ -69,7 +69,7 @@ class DamagedHiveError(HiveError):
 
 
 def checksum(base: bytes) -> int:
-    """Of a base block: its first 127 numbers, one XOR the other; never 0 or 0xFFFFFFFF (specification)."""
+    """Return the base block's checksum: the XOR of its first 127 DWORDs, never 0 or 0xFFFFFFFF (specification)."""
     total = 0
     for number in struct.unpack_from("<127I", base):
         total ^= number
@@ -104,5 +104,5 @@ def name_hint(name: str) -> bytes:
 
 
 def by_units(folded: str) -> bytes:
-    """For sorting: upper-cased names as the format orders them, by UTF-16 unit and not by character."""
+    """Return a sort key that orders uppercased names as the format does, by UTF-16 code unit."""
     return folded.encode("utf-16-be", "surrogatepass")

@@ -1,17 +1,16 @@
-"""Hives read into trees, safely: any bytes give a tree or a `HiveError`, in time and memory of the file's size.
+"""Hive file parser. Any input yields a tree or a `HiveError`, in time and memory proportional to its size.
 
 Holds:    `read_hive(write_hive(tree)) == tree.without_volatile()`.
-Safe:     the base block's checksum and the chain of cells of every bin are checked first. A record is reached only
-          through a cell that is in use and large enough, and only once: there is no cycle, and nothing is shared
-          that could unfold (but security, of which nothing is kept). Depth ends at 512.
-Strict:   also the order of subkeys, the hashes of their names, pointers to the parent, the ring of security cells
-          and their counts of keys, and the limits of names. Without it a hive is read as Windows and other
-          writers leave it; hivex writes data over 16344 bytes as one cell, and both kinds are read everywhere.
-Refused:  a dirty hive (its last write was interrupted), a transaction log, versions other than 1.3 to 1.5, two
-          names in one key that Windows takes for equal. Damage of data is seen by nobody: the format has no
-          checksum beyond the base block.
-Not kept: times (`read_written` gives them), security, and what a root key is called. A predefined handle is a key
-          without values.
+Safety:   the base block's checksum and every bin's cell chain are checked first. Each record is visited once, and only
+          in a cell that is in use and large enough, so cycles and shared cells cannot blow up (security cells are
+          shared, but discarded). Depth is limited to 512.
+Strict:   also checks subkey order, name hashes, parent pointers, the ring and reference counts of security cells, and
+          name limits. Otherwise hives are accepted as Windows and other writers leave them. Both modes accept data over
+          16344 bytes as segments or, as hivex writes it, in one cell.
+Rejected: a dirty hive (interrupted write), a transaction log, versions other than 1.3 to 1.5, and duplicate names in
+          one key. Corrupt data is undetectable: only the base block has a checksum.
+Dropped:  timestamps (see `read_written`), security, and the root key's name. A predefined handle becomes a key without
+          values.
 """
 
 from __future__ import annotations
@@ -49,7 +48,7 @@ _STATES = ("is inside another cell", "is a free cell", "is already used by anoth
 
 
 class HiveHeader(msgspec.Struct, frozen=True):
-    """What a hive says of itself: its version, when it was written (FILETIME), its root, the size of its bins."""
+    """A hive's minor version, write time (FILETIME), root cell offset, and total size of bins."""
 
     minor: int
     written: int
@@ -58,7 +57,7 @@ class HiveHeader(msgspec.Struct, frozen=True):
 
 
 def read_header(data: bytes | memoryview) -> HiveHeader:
-    """The base block of a hive, checked. HiveError for what is no hive, or none that can be read."""
+    """Parse and validate the base block. Raise HiveError if it is invalid or unsupported."""
     if data[:4] != hive.SIGNATURE:
         raise HiveError(0, "the file is not a registry hive; expected the signature 'regf'")
     if len(data) < 2 * PAGE:
@@ -83,9 +82,9 @@ def read_header(data: bytes | memoryview) -> HiveHeader:
 
 
 def read_hive(data: bytes | memoryview, *, strict: bool = False) -> KeyTree:
-    """The tree of a hive of version 1.3 to 1.5. HiveError, and nothing else, for what cannot be read.
+    """Parse a hive of version 1.3 to 1.5. Unreadable input raises only HiveError.
 
-    Class names are kept; times and security are read over, as a tree has neither.
+    Class names are kept; timestamps and security are skipped.
     """
     header = read_header(data)
     return _Reader(bytes(data), header, strict).tree()
@@ -130,7 +129,7 @@ def _cells(data: bytes, end: int) -> bytearray:
 
 
 REMEMBERED = 1 << 16
-"""How many names, and how many values of `SMALL` bytes at most, are kept as one object wherever they stand."""
+"""The maximum number of interned names, and of interned values of at most `SMALL` bytes."""
 SMALL = 16
 
 
@@ -174,7 +173,7 @@ class _Reader:
         raise DamagedHiveError(cell + PAGE, _CORRUPT + message)
 
     def _reach(self, cell: int, what: str, source: int, least: int) -> int:
-        """Mark a cell as reached; how many bytes it holds, at least so many. `source` is the record that names it."""
+        """Mark a cell as visited and return its size, which must be at least `least`. `source` points to it."""
         if cell & 7 or cell >> 3 >= len(self.marks) or self.marks[cell >> 3] != 1:
             self._unreachable(cell, what, source)
         self.marks[cell >> 3] = 3
@@ -193,7 +192,7 @@ class _Reader:
     # --- keys ---------------------------------------------------------------------------------------------
 
     def _level(self, level: list[int], parents: list[int]) -> list[int]:
-        """Read the keys of one level; the parents of those of the next, whose places are appended."""
+        """Read one level of keys and queue their subkeys. Return the parent of each queued subkey."""
         data, marks, last = self.data, self.marks, self.end - NK.size
         places, names, rows, security = self.places, self.names, self.rows, self.security
         below: list[int] = []
@@ -273,7 +272,6 @@ class _Reader:
     # --- values -------------------------------------------------------------------------------------------
 
     def _values(self, where: int, count: int, key: int) -> NameMap[Value]:
-        """A key's values."""
         self._reach(where, f"a list of {count} values", key, 4 * count)
         data, marks, last = self.data, self.marks, self.end - VK.size
         cells, record, header = len(marks), VK.unpack_from, VK.size
@@ -313,7 +311,7 @@ class _Reader:
         return NameMap.of_entries(entries)
 
     def _remember(self, name: str) -> tuple[str, str]:
-        """A name folded, and itself as one object: few names make up most of a registry."""
+        """Intern a name and its folded form; a few names make up most of a registry."""
         pair = (upcase(name), name)
         if len(self.folded) < REMEMBERED:
             self.folded[name] = pair
@@ -361,7 +359,7 @@ class _Reader:
         return found
 
     def _built(self) -> KeyTree:
-        """The tree of all keys, the last one first."""
+        """Build the tree bottom-up."""
         names, rows = self.names, self.rows
         trees: list[KeyTree] = [EMPTY] * len(rows)
         for number in range(len(rows) - 1, -1, -1):
@@ -394,7 +392,7 @@ class _Reader:
                 self._fail(self.places[number], f"the name hint of subkey {self.names[number]!r} is wrong")
 
     def _check_security(self) -> None:
-        """Every key's security cell is one, with room for its descriptor; strict: all are one ring, and counted."""
+        """Validate each key's security cell; in strict mode, also the ring and the reference counts."""
         for cell, keys in self.security.items():
             if cell == NIL and not self.strict:
                 continue  # libraries leave keys without security; Windows does not

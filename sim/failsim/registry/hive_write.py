@@ -1,12 +1,11 @@
-"""Trees written as hives: equal trees and arguments give equal bytes, on any machine.
+"""Deterministic hive file writer: equal trees and arguments give equal bytes on any machine.
 
-Holds:    names keep their case; volatile keys are left out (fact 97); subkeys stand in the format's order,
-          values in the tree's. Unused bytes are zero, every key is as old as the hive, all share one security cell.
-Security: what a new hive gets here: full control for SYSTEM and Administrators, reading for Everyone; a tree
-          carries none.
-Refused:  what Windows does not allow (fact 95): names too long, keys too deep. ValueError.
-Facts:    the regf specification; ReactOS (cmindex.c) for how many entries a list may have before `ri`; every
-          segment of big data has 4 bytes more than it holds, because hivex counts them.
+Holds:    names keep their case; volatile keys are omitted (fact 97); subkeys are in the format's order, values in the
+          tree's. Unused bytes are zero, and all keys share the hive's timestamp and one security cell.
+Security: trees carry none, so hives get full control for SYSTEM and Administrators, and read access for Everyone.
+Errors:   ValueError for names or nesting beyond the Windows limits (fact 95).
+Facts:    the regf specification; ReactOS (cmindex.c) for the list length at which `ri` is needed. Each big data segment
+          has 4 spare bytes, because hivex counts them.
 """
 
 from __future__ import annotations
@@ -82,13 +81,13 @@ def _unicode(name: str) -> bytes:
 
 
 _Key = tuple[KeyTree, int, int, int, int, int]
-"""A key to be filled in: what it holds, its cell, its parent's, its flags, the length of its name, its depth."""
+"""A pending key: its tree, cell, parent cell, flags, name length and depth."""
 
 
 class _Writer:
-    """Cells one after the other. Of a key: its values, the nodes of its subkeys, their list; then itself is filled in.
+    """Sequential cell writer. For each key it appends the values, subkey nodes and subkey list, then patches the key.
 
-    `out` grows by cells; `stop` is where the current bin ends.
+    `out` is the output buffer; `stop` is the end of the current bin.
     """
 
     def __init__(self, minor: int, written: int) -> None:
@@ -159,7 +158,7 @@ class _Writer:
         return self._cell(bytes(NK.size - CELL.size) + name)
 
     def _key(self, tree: KeyTree, own: int, parent: int, flags: int, length: int, depth: int) -> list[_Key]:
-        """Place what is in a key and fill the key in; its subkeys, to be filled in."""
+        """Write a key's contents and patch its node. Return its pending subkeys."""
         values, longest, largest = self._values(tree.values.items())
         name = tree.class_name
         class_name = b"" if name is None else _unicode(name)
@@ -176,7 +175,7 @@ class _Writer:
         return below
 
     def _subkeys(self, children: list[tuple[str, KeyTree]], own: int, depth: int) -> tuple[list[_Key], int, int]:
-        """Place the nodes and the list of a key's subkeys: what is to be filled in, the list, the longest name."""
+        """Write the subkeys' nodes and list. Return the pending subkeys, the list's cell and the longest name."""
         if not children:
             return [], NIL, 0
         everything = "".join(name for name, _ in children)

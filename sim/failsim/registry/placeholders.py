@@ -1,4 +1,4 @@
-"""Text that stands in for registry data that is not known: a masked secret, or a value that was not collected."""
+"""Placeholders for unknown registry data: a masked secret, or a value that was not collected."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import re
 from failsim.registry.values import Type, Value
 
 MASKED = "(masked"
-"""How a value begins that the collector took out as a secret. A hash may follow, by which two are compared."""
+"""The prefix of a value that the collector masked as a secret. A hash for comparisons may follow."""
 
 NOT_COLLECTED = "(not collected)"
 """The data of a value that a node may or may not have."""

@@ -1,23 +1,21 @@
-r"""`.reg` files: what regedit and reg.exe export and import, read into entries and written from trees.
+r"""Parser and writer for `.reg` files, as regedit and reg.exe export and import them.
 
-Forms:     facts 112, 113: header, `[KEY]`, `[-KEY]`, `"Name"=`, `@=`, `-`, "text", `dword:`, `hex:`, `hex(N):`;
-           escapes `\\` and `\"`, comments `;`, continuation `,\` are UNSOURCED there and taken as generally known.
-Encoding:  version 5 is UTF-16LE with byte order mark, or UTF-8 with or without; UTF-16BE, and UTF-16LE without
-           mark, are refused; lines may end in LF alone (114: a tester's findings).
-REGEDIT4:  the ANSI form of NT 4.0. The bytes of hex(2) and hex(7) are ANSI (114, UNSOURCED; JSI Tip 8615 says
-           "single-byte characters"). Assumed: code page 1252, and the bytes of every other type are as they
-           stand in the registry.
-Two ways:  `parse_reg` is strict: what it does not understand is an error with its place. `import_reg` reads a file
-           as reg.exe imports it, which passes over such lines, and remarks on each that meant something. What it
-           passes over is what Wine's tests of `reg import` expect, which are run on Windows as well
-           (programs/reg/tests/import.c); that a single backslash vanishes, and that `\n`, `\r` and `\0` are characters,
-           is assumed from Wine alone.
-Roots:     what HKEY_CLASSES_ROOT shows and takes is HKLM\SOFTWARE\Classes, unless the user has a key of that name in
-           his own (Microsoft's page on HKEY_CLASSES_ROOT; assumed: he has none). No other root is read.
-Texts:     may go on over several lines, as regedit writes a text that has line ends.
-Never:     class names and volatility (the format has none).
-Holds:     `apply_reg(EMPTY, parse_reg(write_reg(tree, key)))` is `EMPTY.with_key(key, tree)`, names' case included.
-Units:     lines and columns count from 1, columns in characters.
+Syntax:   facts 112, 113: header, `[KEY]`, `[-KEY]`, `"Name"=`, `@=`, `-`, "text", `dword:`, `hex:`, `hex(N):`. Escapes
+          `\\` and `\"`, comments `;` and continuation `,\` are UNSOURCED there and taken as common knowledge. Strings
+          may span lines, as regedit writes those that contain line breaks.
+Encoding: version 5 is UTF-16LE with a byte order mark, or UTF-8 with or without one. UTF-16BE, and UTF-16LE without the
+          mark, are rejected. Lines may end in LF alone (114: a tester's findings).
+REGEDIT4: the ANSI format of NT 4.0. The bytes of hex(2) and hex(7) are ANSI (114, UNSOURCED; JSI Tip 8615 says
+          "single-byte characters"). Assumed: code page 1252, and other types have the registry's raw bytes.
+Modes:    `parse_reg` is strict and reports invalid input with its position. `import_reg` skips invalid lines as reg.exe
+          does, and warns about those that look intended. It skips what Wine's `reg import` tests expect, which also run
+          on Windows (programs/reg/tests/import.c). Assumed from Wine alone: a single backslash is dropped, and `\n`,
+          `\r` and `\0` are escapes.
+Roots:    HKEY_CLASSES_ROOT maps to HKLM\SOFTWARE\Classes unless the user has a key of the same name (Microsoft's page
+          on HKEY_CLASSES_ROOT; assumed: there is none). No other root is read.
+Never:    class names and volatility (the format has neither).
+Holds:    `apply_reg(EMPTY, parse_reg(write_reg(tree, key)))` is `EMPTY.with_key(key, tree)`, including name case.
+Units:    lines and columns count from 1, columns in characters.
 """
 
 from __future__ import annotations
@@ -106,7 +104,7 @@ RegEntry = RegSet | RegCreate | RegDeleteKey | RegDeleteValue
 
 
 class Remark(msgspec.Struct, frozen=True):
-    """What somebody should know of a line that was read otherwise than it was meant, or passed over."""
+    """A warning about a line that was skipped, or probably not read as intended."""
 
     line: int
     column: int
@@ -114,7 +112,7 @@ class Remark(msgspec.Struct, frozen=True):
 
 
 class RegFile(msgspec.Struct, frozen=True):
-    """A `.reg` file: its version (5 or 4, which is REGEDIT4), its entries in file order, what is to be said of it."""
+    """A parsed `.reg` file: its version (5, or 4 for REGEDIT4), its entries in file order, and warnings."""
 
     version: int
     entries: tuple[RegEntry, ...]
@@ -139,18 +137,14 @@ class RegTextError(ValueError):
 
 
 def parse_reg(data: bytes, *, source: str = "<reg>") -> RegFile:
-    """The entries of a `.reg` file. RegTextError, and nothing else, for what cannot be read.
-
-    `source` is the file's name, kept in the error for whoever prints it.
-    """
+    """Parse a `.reg` file strictly. Invalid input raises only RegTextError, which carries the file name `source`."""
     return _Reader(data, source, texts.WESTERN, strict=True).file()
 
 
 def import_reg(data: bytes, *, code_page: int = texts.WESTERN, source: str = "<reg>") -> RegFile:
-    """A `.reg` file as reg.exe imports it: what it passes over is no error, but a remark where something was meant.
+    """Parse a `.reg` file as reg.exe imports it: skip invalid lines, and warn about those that look intended.
 
-    `code_page` is that of a file in ANSI. RegTextError for what reg.exe refuses as a whole, and for bytes that are no
-    text.
+    `code_page` applies to ANSI files. Raise RegTextError if reg.exe rejects the whole file or it is not text.
     """
     return _Reader(data, source, code_page, strict=False).file()
 
@@ -183,14 +177,14 @@ class _Reader:
         self.strict = strict
         self.text = _text(data, source, code_page)
         self.lines = _LINE_END.split(self.text.text)
-        self.ends: list[str] = []  # of the lines, found once a text goes on over several
+        self.ends: list[str] = []  # line endings, computed only once a string spans lines
         self.number = 0  # of the last line taken, from 1
-        self.begun = 0  # the first one of `line`, which are several where a text goes on
+        self.begun = 0  # the first line number of `line`, which holds several lines if a string spans them
         self.line = ""
         self.version = 5
         self.key: KeyPath | None = None
-        self.why = "the value comes before any [key] line; add its key above it"  # there is no key
-        self.single: int | None = None  # where the first backslash of the value stands that is not doubled
+        self.why = "the value comes before any [key] line; add its key above it"  # the error while `key` is None
+        self.single: int | None = None  # position of the value's first unescaped backslash
         self.remarks: list[Remark] = []
         self.elsewhere: dict[str, list[int]] = {}  # the keys of other roots: the lines that name them
 
@@ -205,7 +199,7 @@ class _Reader:
         return RegFile(self.version, entries, tuple(sorted(self.remarks, key=lambda each: (each.line, each.column))))
 
     def _letters(self) -> Remark:
-        """How the first letters beyond ASCII are read."""
+        """Return a warning that shows how the first non-ASCII word was decoded."""
         number, line = next((number, line) for number, line in enumerate(self.lines, 1) if not line.isascii())
         at = next(at for at, char in enumerate(line) if not char.isascii())
         word = re.match(r"\w*", line[at:])
@@ -281,7 +275,7 @@ class _Reader:
         return RegDeleteKey(key, self.number, start + 1)
 
     def _goes_above(self) -> str:
-        """What becomes of the values below a line that names no key."""
+        """Return a message suffix that names the key receiving the values after an invalid key line."""
         return "" if self.strict or self.key is None else f"; the values that follow are written to {self.key.hklm}"
 
     def _closing_bracket(self, start: int) -> int:
@@ -324,7 +318,7 @@ class _Reader:
     def _value(self, start: int) -> RegEntry | None:
         if self.key is None:
             if self.why:
-                told, self.why = self.why, ""  # for all that stand below
+                told, self.why = self.why, ""  # report it only for the first such value
                 self._fail(start, told)
             return None
         line, self.single = self.number, None
@@ -369,7 +363,7 @@ class _Reader:
         return Value.dword(int(digits[1], 16))
 
     def _take_all_lines(self, at: int) -> None:
-        """Where a text is closed on a later line only, which then ends: make one line of them all."""
+        """If a string is closed at the end of a later line, join all its lines into `line`."""
         last = self.number
         if _CLOSED.match(self.line, at):
             return
@@ -383,7 +377,7 @@ class _Reader:
         self.number = last + 1
 
     def _quoted(self, start: int) -> tuple[str, int]:
-        """A text in quotes, and where the line goes on behind it."""
+        """Parse a quoted string. Return it and the position after it."""
         parts: list[str] = []
         at = start + 1
         while True:
@@ -470,10 +464,9 @@ def in_view(file: RegFile, view: int = NATIVE) -> RegFile:
 
 
 def apply_reg(tree: KeyTree, file: RegFile) -> KeyTree:
-    """The tree (of HKEY_LOCAL_MACHINE) after an import, its entries applied in file order (fact 112).
+    """Return the HKEY_LOCAL_MACHINE tree with the entries applied in file order (fact 112).
 
-    What is to be deleted and is not there is passed over. No limits, permissions or watches: those are a
-    `Registry`'s.
+    Deleting a missing item does nothing. Limits, permissions and watches are left to `Registry`.
     """
     open_key: KeyPath | None = None  # whose values are being set: they are put into the tree at once
     here = tree
@@ -546,7 +539,7 @@ def write_changes(entries: Iterable[RegEntry], *, version: int = 5) -> bytes:
 
 
 def entries_of(changes: Iterable[Change], key: KeyPath) -> Iterator[RegEntry]:
-    """What turns one tree of `key` into another (`tree.diff`), as entries of a `.reg` file."""
+    """Convert the changes under `key` (from `tree.diff`) to `.reg` entries."""
     for change in changes:
         path = KeyPath((*key.names, *change.path))
         if change.name is not None:

@@ -1,18 +1,18 @@
-"""One machine's HKEY_LOCAL_MACHINE, with the verbs of Win32 over an immutable tree.
+"""One machine's HKEY_LOCAL_MACHINE: the Win32 registry API over an immutable tree.
 
-State:    the current tree, open handles, watches: plain data, so that `copy` is cheap and independent.
-Errors:   a verb raises `Win32Error` with the documented number, and then has changed nothing.
-Watches:  RegNotifyChangeKeyValue (facts 100-103): one call, one signal; changes coalesce; a restore signals
-          nobody. "Note that the function does not notify the caller if the specified key is deleted" (its page in
-          the MSDN Library of June 1998; seen in Wine): only those above it, and those within the tree that goes
-          whose own subkeys go first. Setting equal data signals nobody (seen in Wine; no document says it).
-          Assumed: a watch is no open handle, so it does not stand in the way of a restore, and it outlives one
-          wherever its key is there again; the end of a handle or thread (102) is `unwatch`, silent.
-Limits:   fact 95: 255 characters a key's name (a component, not the path: assumed), 16,383 a value's, 512
-          levels, 32 created by one call, 1 MB of data. That each is answered by INVALID_PARAMETER is assumed; for
-          names it is seen in Wine, also where such a key is only asked for.
-Shown:    tests/wine compares the verbs with Wine's, call by call; tests/wine/differences.yaml says where they differ.
-Never:    security, links (views.py resolves the one there is), time stamps, predefined keys other than this one.
+State:    the current tree, open handles and watches, all plain data, so `copy` is cheap and independent.
+Errors:   a failed call raises `Win32Error` with the documented number and changes nothing.
+Watches:  RegNotifyChangeKeyValue (facts 100-103): one signal per call; changes coalesce; a restore does not signal.
+          "Note that the function does not notify the caller if the specified key is deleted" (its page in the MSDN
+          Library of June 1998; seen in Wine): a deletion signals only watches above the key, and those inside the
+          deleted tree that lose subkeys first. Setting equal data does not signal (seen in Wine; undocumented).
+Assumed:  a watch is not an open handle, so it does not block a restore, and it survives one if its key still exists.
+          The end of a handle or thread (102) is a silent `unwatch`.
+Limits:   fact 95: 255 characters per key name (assumed: per component, not path), 16,383 per value name, 512 levels, 32
+          created per call, 1 MB of data. The error INVALID_PARAMETER is assumed; for names it is seen in Wine, even
+          when such a key is only queried.
+Tested:   tests/wine compares each call with Wine's; tests/wine/differences.yaml lists the differences.
+Never:    security, links (views.py resolves the only one), timestamps, other predefined keys.
 """
 
 from __future__ import annotations
@@ -34,10 +34,9 @@ DATA_LIMIT = 1 << 20  # bytes
 
 
 class Filter(IntFlag):
-    """What a watch wants to know of (winreg RegNotifyChangeKeyValue, fact 100).
+    """The kinds of change that signal a watch (winreg RegNotifyChangeKeyValue, fact 100).
 
-    Nothing here changes attributes or security, so those two never signal. NAME is a subkey that appears or
-    vanishes, LAST_SET a value that is set or deleted.
+    NAME: a subkey is created or deleted. LAST_SET: a value is set or deleted. The other two never occur here.
     """
 
     NAME = 1
@@ -47,11 +46,10 @@ class Filter(IntFlag):
 
 
 class Watch(msgspec.Struct, frozen=True):
-    """A watch as it stands.
+    """The state of a change notification.
 
-    `armed`: the next change in scope signals. `missed`: one came while it was spent; only a handle that goes on
-    `collecting` (NT to XP, fact 101) makes use of that. `gone`: its key was deleted, also where one of that
-    name has been created since.
+    `armed`: the next change in scope signals. `missed`: a change came while it was not armed; this matters only if it
+    is `collecting` (NT to XP, fact 101). `gone`: its key was deleted, even if it has been re-created since.
     """
 
     key: KeyPath
@@ -65,7 +63,7 @@ class Watch(msgspec.Struct, frozen=True):
     def concerns(self, changed: KeyPath, what: Filter) -> bool:
         """Whether a change of that kind to that key is in scope and filter."""
         in_scope = self.key.covers(changed) if self.subtree else self.key == changed
-        return in_scope and bool(self.filter & what)  # a flag costs more to ask for than a path
+        return in_scope and bool(self.filter & what)  # test the path first: flag operations are slower
 
 
 class Registry:
@@ -252,9 +250,9 @@ class Registry:
         filter: Filter = Filter.NAME | Filter.LAST_SET,  # noqa: A002 - Win32's own word
         collecting: bool = False,
     ) -> int:
-        """Ask for one signal at the next change; the watch's number. FILE_NOT_FOUND where the key is not there.
+        """Request one signal at the next change, and return the watch's number. FILE_NOT_FOUND if the key is absent.
 
-        `collecting`: the handle goes on collecting after its signal, as on NT to XP (fact 101).
+        `collecting`: the handle keeps collecting changes after its signal, as on NT to XP (fact 101).
         """
         self.query_key(key)
         self._last += 1
@@ -275,7 +273,7 @@ class Registry:
             self._signals.append(watch)
 
     def unwatch(self, watch: int) -> None:
-        """Ask for no more; a signal that was not taken yet is dropped. INVALID_HANDLE for no watch of ours."""
+        """Close a watch and drop its pending signal. INVALID_HANDLE for an unknown watch."""
         self._watch(watch)
         del self._watches[watch]
         self._signals = [signal for signal in self._signals if signal != watch]
@@ -304,7 +302,7 @@ class Registry:
                 self._tell(number, watch)
 
     def _signal_within(self, key: KeyPath, tree: KeyTree) -> None:
-        """Tell the watches within a tree that goes, subkeys first, of the subkeys that they lose."""
+        """Signal the watches inside a deleted tree that lose subkeys, which are deleted first."""
         for number, watch in self._watches.items():
             if not watch.gone and watch.filter & Filter.NAME and key.covers(watch.key):
                 lost = tree.at(watch.key.below(key))
@@ -321,7 +319,7 @@ class Registry:
             self._watches[number] = msgspec.structs.replace(watch, missed=True)
 
     def _forget_deleted(self, key: KeyPath) -> None:
-        """Let handles and watches at or below a changed key know that theirs are gone; that alone signals nobody."""
+        """Mark the handles and watches under `key` whose keys no longer exist. This does not signal."""
         for handle, held in self._handles.items():
             if held is not None and key.covers(held) and self.root.at(held) is None:
                 self._handles[handle] = None

@@ -1,13 +1,12 @@
-"""The registry as an immutable value: keys with values and subkeys, shared structure, incremental digests.
+"""The registry as a persistent (immutable) tree with structural sharing and incremental Merkle digests.
 
-A changed tree shares all that did not change with the one it came from, so that keeping an old one is free and
-comparing two costs what differs. Names are compared as Windows compares them and kept as first written
-(fact 96); their case is presentation, no part of equality, digest or difference.
+Keeping an old version is free, and comparing two costs time proportional to their difference. Names are compared as
+Windows does and keep their first spelling (fact 96); case does not affect equality, digests or diffs.
 
-Holds:  equal contents have equal shape, digest and order, in whatever order they were built, on any machine;
-        `a == b` exactly where `a.digest == b.digest`, exactly where `diff(a, b)` is empty.
-Cost:   a change is O(depth + log of the siblings); a digest is computed once for each node that is new.
-Depth:  no verb recurses over keys: a registry may be deeper (512 levels, fact 95) than Python's stack likes.
+Holds:  equal contents have equal shape, digest and order, regardless of build order and machine; `a == b` if and only
+if `a.digest == b.digest`, if and only if `diff(a, b)` is empty.
+Cost:   a change is O(depth + log siblings); each new node's digest is computed once.
+Depth:  nothing recurses over keys, because 512 levels (fact 95) could overflow Python's stack.
 """
 
 from __future__ import annotations
@@ -34,10 +33,10 @@ _LEVELS = 7  # 7 times 5 bits use up the 32 of a CRC; a leaf below that may grow
 
 
 class NameMap(Generic[T]):
-    """An immutable map from names to items, which compares names as Windows does and keeps their first case.
+    """An immutable, case-insensitive, case-preserving map from names to items (a hash trie).
 
-    Up to 16 entries are a leaf (a dict of folded name to name and item), more are 32 branches by the CRC of the
-    folded name: the shape depends on the names alone. Iterates over names and items, by folded name.
+    A leaf holds up to 16 entries (folded name to name and item). Larger nodes have 32 branches, chosen by the CRC of
+    the folded name, so the shape depends only on the names. Iteration yields (name, item) by folded name.
     """
 
     __slots__ = ("_branches", "_digest", "_leaf", "_level", "_size", "_sorted")
@@ -52,7 +51,7 @@ class NameMap(Generic[T]):
 
     @staticmethod
     def of(pairs: Iterable[tuple[str, T]]) -> NameMap[T]:
-        """A map of many at once. Of names that Windows takes for equal, the first gives the case, the last the item."""
+        """Build a map in bulk. For duplicate names, the first spelling and the last item win."""
         entries: dict[str, tuple[str, T]] = {}
         for name, item in pairs:
             folded = upcase(name)
@@ -61,7 +60,7 @@ class NameMap(Generic[T]):
 
     @staticmethod
     def of_entries(entries: dict[str, tuple[str, T]]) -> NameMap[T]:
-        """A map of folded names to names and items, for a reader of many; the dict is the map's from then on."""
+        """Build a map from {folded name: (name, item)}. The map takes ownership of the dict."""
         return _node(entries, 0)
 
     def __len__(self) -> int:
@@ -92,7 +91,7 @@ class NameMap(Generic[T]):
         return node._leaf.get(folded)
 
     def with_item(self, name: str, item: T) -> NameMap[T]:
-        """The map with that item, itself where it is there; a name that is there keeps its case."""
+        """Return the map with the item set, or `self` if unchanged. An existing name keeps its case."""
         return self.with_entry(upcase(name), name, item)
 
     def with_entry(self, folded: str, name: str, item: T) -> NameMap[T]:
@@ -164,12 +163,12 @@ class NameMap(Generic[T]):
                     yield from branch.undigested()
 
     def pairs(self, other: NameMap[T]) -> list[tuple[T, T]] | None:
-        """The items of each name that are two objects, in no order; None where the names are not the same."""
+        """Return the unordered pairs of non-identical items with the same name, or None if the names differ."""
         if self is other:
             return []
         if self._size != other._size:
             return None
-        if not self._branches:  # nor has the other: of one size, and names alone decide the shape
+        if not self._branches:  # `other` is a leaf too, because the sizes are equal
             if self._leaf.keys() != other._leaf.keys():
                 return None
             both = [(entry[1], other._leaf[folded][1]) for folded, entry in self._leaf.items()]
@@ -317,14 +316,14 @@ class KeyTree:
             pending.extend(((*names, name), child) for name, child in reversed(tree.keys.items()))
 
     def count_values(self) -> int:
-        """How many values stand in this key and below it."""
+        """Count the values in this key and its subkeys."""
         return sum(len(tree.values) for _, tree in self.walk())
 
     # --- equality -----------------------------------------------------------------------------------------
 
     @property
     def digest(self) -> bytes:
-        """16 bytes that are equal exactly where trees are."""
+        """A 16-byte hash that is equal if and only if the trees are."""
         if self._digest is None:
             for tree in reversed(self._undigested()):
                 if tree._digest is None:
@@ -383,7 +382,7 @@ class KeyTree:
     # --- changing -----------------------------------------------------------------------------------------
 
     def with_value(self, path: KeyPath | Iterable[str], name: str, value: Value) -> KeyTree:
-        """The tree with that value, itself where it is there; missing keys are created."""
+        """Return the tree with the value set, or `self` if unchanged. Missing keys are created."""
         return self._changed(path, lambda tree: tree._with_value(name, value))
 
     def without_value(self, path: KeyPath | Iterable[str], name: str) -> KeyTree:
@@ -427,7 +426,7 @@ class KeyTree:
         if keys is self.keys:
             return self
         tree = KeyTree(self.values, keys, self.class_name, self.volatile)
-        # Hardly anything is volatile, and to ask all siblings again at each change would cost what exists.
+        # Volatile keys are rare; carry the flag over so that a change need not rescan all siblings.
         if self._has_volatile is False and (child is None or child._has_volatile is False):
             tree._has_volatile = False
         return tree
@@ -513,7 +512,7 @@ def _rebuilt(rows: tuple[_Row, ...]) -> KeyTree:
 
 
 class ChangeKind(StrEnum):
-    """What became of a key or value between two trees."""
+    """The kind of difference in a key or value between two trees."""
 
     CREATED = "created"  # a key appeared
     SET = "set"  # a value appeared or has other data
@@ -536,11 +535,10 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def diff(before: KeyTree, after: KeyTree) -> Iterator[Change]:
-    """What turns one tree into the other, in a fixed order; costs what differs.
+    """Yield the changes from `before` to `after` in a fixed order, in time proportional to the difference.
 
-    A key that appears is CREATED before what is in it; a key that vanishes is DELETED after all that was in it,
-    deepest first. A key of other class name or volatility vanishes and appears again, with all below it; the
-    compared key itself cannot vanish and is only CREATED.
+    A new key is CREATED before its contents; a removed key is DELETED after its contents, deepest first. A key whose
+    class name or volatility changed is deleted and re-created with its subtree; the root is only CREATED.
     """
     pending: list[tuple[tuple[str, ...], KeyTree | None, KeyTree | None]] = [((), before, after)]
     while pending:

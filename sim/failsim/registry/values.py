@@ -1,10 +1,10 @@
-"""Values of the registry: a type number and exact bytes, and the forms in which people and files write them.
+"""Registry values (a type number and exact bytes) and their conversions to Python, JSON and display text.
 
-Bytes are stored as given, never re-terminated: a string may lack its null, a number may have the wrong length
-(facts 93, 94). A friendly form (number, text, list of texts) is shown only where it says the bytes exactly.
+Bytes are stored as given: a string may lack its null, and a number may have the wrong length (facts 93, 94). A number,
+string or list of strings is used only if it represents the bytes exactly.
 
-Three forms:  `plain` (Python), `to_json` (of results, lossy: a QWORD is a number too), `to_exact` (reversible).
-Units:        sizes are bytes; text is UTF-16LE, lone surrogates allowed.
+Forms:    `plain` (Python), `to_json` (for results; lossy, as a QWORD is a plain number too), `to_exact` (reversible).
+Units:    sizes are bytes; text is UTF-16LE, lone surrogates allowed.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ SHOWN = 60
 
 
 class Type(IntEnum):
-    """The documented type numbers (winnt.h; fact 93). Any other number may stand in a registry as well."""
+    """The documented type numbers (winnt.h; fact 93). A registry may contain other numbers too."""
 
     NONE = 0
     SZ = 1
@@ -116,7 +116,7 @@ class Value(msgspec.Struct, frozen=True, gc=False):  # holds nothing that could 
         return Value(Type.NONE.value, data)
 
     def plain(self) -> int | str | list[str] | None:
-        """The number, text or texts, where they say the bytes exactly; else None."""
+        """Return the number, string or list of strings if it represents the bytes exactly, else None."""
         layout = _LAYOUTS.get(self.type)
         if layout is not None:
             return int(struct.unpack(layout, self.data)[0]) if len(self.data) == struct.calcsize(layout) else None

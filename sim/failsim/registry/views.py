@@ -1,10 +1,10 @@
-r"""Where a path really leads: the 32-bit view, and `CurrentControlSet`, which is a link.
+r"""Path resolution: WOW64 redirection for the 32-bit view, and the `CurrentControlSet` link.
 
-A 32-bit program's `HKLM\SOFTWARE\X` is really `SOFTWARE\Wow6432Node\X` (fact 57), but for the keys that both views
-share (fact 180). Assumed: those that are shared from Server 2008 R2 on alone are so before it, where most of them are
-copied from one view to the other.
-`SYSTEM\CurrentControlSet` is a link to `ControlSet00N` (KB 316772 names one tree both ways; fact 98). Assumed:
-N is 1, and no other key is a link.
+A 32-bit program's `HKLM\SOFTWARE\X` is `SOFTWARE\Wow6432Node\X` (fact 57), except for the keys that both views share
+(fact 180). Assumed: keys shared only since Server 2008 R2 are also shared in earlier versions, which reflect most of
+them between the views.
+`SYSTEM\CurrentControlSet` is a link to `ControlSet00N` (KB 316772 names one tree both ways; fact 98). Assumed: N is 1,
+and no other key is a link.
 """
 
 from __future__ import annotations
@@ -80,7 +80,7 @@ _DEEPEST = max(map(len, SHARED))
 _OF_EACH_VIEW = frozenset(
     ("CLASSES", each) for each in ("CLSID", "DIRECTSHOW", "INTERFACE", "MEDIA TYPE", "MEDIAFOUNDATION")
 )
-"""Keys below those that are not shared all the same."""
+"""Subkeys of shared keys that are nevertheless redirected."""
 
 
 def physical(key: KeyPath, view: int = NATIVE) -> KeyPath:

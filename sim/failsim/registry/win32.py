@@ -12,7 +12,7 @@ from enum import IntEnum
 
 
 class Win32(IntEnum):
-    """A Win32 error; the member's name is the product's without `ERROR_`, `text` is the system's message."""
+    """A Win32 error. The member's name omits `ERROR_`; `text` is the system's message."""
 
     text: str
 
@@ -24,7 +24,7 @@ class Win32(IntEnum):
 
     @property
     def title(self) -> str:
-        """The product's name: `ERROR_FILE_NOT_FOUND`; errors of RPC and its endpoint mapper have no prefix."""
+        """The full name, such as `ERROR_FILE_NOT_FOUND`. RPC and endpoint mapper errors have no prefix."""
         return self.name if self.name.startswith(("RPC_S_", "EPT_S_")) else f"ERROR_{self.name}"
 
     SUCCESS = 0, "The operation completed successfully."
@@ -223,7 +223,7 @@ class Win32(IntEnum):
 
 
 class Win32Error(Exception):
-    """A verb failed and changed nothing; `code` says how, `detail` of what (may be empty)."""
+    """A registry call failed and changed nothing. `detail`, which may be empty, names the object."""
 
     def __init__(self, code: Win32, detail: str = "") -> None:
         super().__init__(code, detail)

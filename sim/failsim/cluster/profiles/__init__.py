@@ -1,1 +1,1 @@
-"""The generations of the product, a file for each."""
+"""Defaults for each generation of Windows clustering, one file per generation."""
