@@ -1,1 +1,1 @@
-"""What touches an operating system: processes, prefixes of Wine, programs in C. The only room that may."""
+"""The live backend: real processes, Wine prefixes and C programs. Only this package may use such OS facilities."""

@@ -1,4 +1,4 @@
-"""A resource's application: a process of its own that writes its node's registry when its scenario says so."""
+"""A resource's application: a separate process that writes to its node's registry as the scenario directs."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from failsim.live.registry_service import connect
 
 
 def main(parent: Connection, address: str) -> None:
-    """Make the registry calls that the application is told to make, until whoever started this goes away."""
+    """Forward registry calls to the registry service until the parent disconnects."""
     registry = connect(address)
     while True:
         answer(parent, lambda *request: ask(registry, *request))

@@ -1,10 +1,9 @@
-"""The clock of a live run: real time, compressed by a factor that is stated.
+"""The live clock: real time, sped up by a given factor.
 
-An effect comes due no earlier than its time has really passed; what a machine takes longer for is *lag*, and moves
-nothing: an effect that was due at 12.2 s is said to have happened at 12.2 s, and what follows is timed from there.
-So the order of events is the scenario's, however slow the machine.
+An effect is never due early. Extra time that the machine needs is *lag* and shifts nothing: an effect due at 12.2 s is
+recorded at 12.2 s, and later effects are timed from there. The order of events is thus independent of machine speed.
 
-Units: microseconds of the scenario's time.
+Units: microseconds of scenario time.
 """
 
 from __future__ import annotations
@@ -16,11 +15,11 @@ from typing import NoReturn
 from failsim.driver.core.flights import Flight, Flights, Running
 
 Timer = tuple[int, int, Flight]
-"""When it rings, its number, and for whom."""
+"""Due time, sequence number and effect."""
 
 
 class LiveClock:
-    """`speed`: seconds of the scenario for each real one. `lag`: the largest, in real seconds."""
+    """A real-time `Clock`. `speed`: scenario seconds per real second. `lag`: the largest lag, in real seconds."""
 
     def __init__(self, speed: float) -> None:
         self.speed = speed
@@ -36,7 +35,7 @@ class LiveClock:
         self._began = time.monotonic()
 
     def launch(self, flight: Flight) -> None:
-        """Let an effect fly: one at a time for each operation; one transfer at a time on the quorum disk."""
+        """Schedule an effect. The quorum disk serves one transfer at a time."""
         flight.order = self._next_order()
         self.flights.add(flight)
         if flight.on_disk:
@@ -46,30 +45,26 @@ class LiveClock:
             self._time(flight)
 
     def wake(self, flight: Flight, answer: object) -> None:
-        """End a flight's wait now, with this answer."""
         flight.order, flight.answer = self._next_order(), answer
         self.land(flight)
 
     def reschedule(self, flight: Flight, length: int | None, order: int) -> None:
-        """Let a flight come due so long from now, in this order among what comes due then; None: park it."""
         flight.timer, flight.order, flight.parked = None, order, length is None
         if length is not None:
             flight.length = length
             self._time(flight)
 
     def abort(self, flight: Flight) -> None:
-        """The disk is gone: a transfer, queued or under way, ends now."""
         self.wake(flight, None)
 
     def cancel(self, number: int) -> None:
-        """The operation is no more, and a disk slot is free again."""
         flight = self.flights.of(number)
         if flight is not None:
             self._forget(flight)
         self.ready = [each for each in self.ready if each.running.number != number]
 
     def advance(self, until: int) -> bool:
-        """Wait for the next instant at which something comes due, not beyond `until`; False where there is none."""
+        """Sleep until the next effect is due. Return False if there is none up to `until`."""
         while not self.ready:
             while self._due and self._due[0][2].timer is not self._due[0]:
                 heapq.heappop(self._due)
@@ -83,13 +78,13 @@ class LiveClock:
         return True
 
     def drain(self) -> None:
-        """Nothing is left over of an instant here."""
+        """Do nothing: this clock has no internal events."""
 
     def copy(self, running: dict[int, Running]) -> NoReturn:
         raise AssertionError("real time cannot be copied")
 
     def _pass(self, due: int) -> None:
-        """Let real time pass until then."""
+        """Sleep until scenario time `due`."""
         left = self._began + due / 1e6 / self.speed - time.monotonic()
         self.lag = max(self.lag, -left)
         if left > 0:
@@ -105,7 +100,6 @@ class LiveClock:
             self.reschedule(flight, flight.again, flight.order)
 
     def land(self, flight: Flight) -> None:
-        """A flight has come due."""
         self._forget(flight)
         self.ready.append(flight)
 

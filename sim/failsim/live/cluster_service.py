@@ -1,8 +1,7 @@
-"""A node's cluster service: the process in which the engine's and the cluster's operations of that node run.
+"""A node's Cluster service: the process that runs the node's engine and cluster operations.
 
-It is told to start an operation and is sent the answers to its effects; it reaches its node's registry by a
-connection of its own, and the quorum disk by the store's code on real files. SIGKILL is the service's crash: its
-watches, its reservation of the disk and whatever it was in the middle of are gone with it.
+The parent starts operations and sends the answers to their effects. The service has its own connection to the registry
+and runs the store on real files. SIGKILL models a crash: it ends the watches, the disk reservation and all operations.
 """
 
 from __future__ import annotations
@@ -20,11 +19,11 @@ from failsim.live.registry_service import connect
 
 
 class Ended:
-    """What an operation answers when it has nothing more to ask."""
+    """The reply that signals that an operation has finished."""
 
 
 class ClusterService:
-    """The operations in flight on this node, its registry, and the quorum disk."""
+    """The node's running operations, its registry connection and the quorum disk."""
 
     def __init__(self, address: str, disk: str) -> None:
         self.registry = connect(address) if address else None
@@ -59,7 +58,7 @@ class ClusterService:
 
 
 def main(parent: Connection, address: str, disk: str) -> None:
-    """Serve until whoever started this goes away."""
+    """Serve requests until the parent disconnects."""
     service = ClusterService(address, disk)
     while True:
         answer(parent, service.perform)

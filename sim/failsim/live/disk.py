@@ -1,4 +1,4 @@
-"""The quorum disk of a live run: the store's operations run in the service of the node that asks for them."""
+"""The live quorum disk: store operations run in the Cluster service of the requesting node."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from failsim.registry import KeyTree
 
 
 class LiveDisk(QuorumStore):
-    """A folder shared by all nodes. What the test bench itself looks up or damages it does with its own hands."""
+    """A folder shared by all nodes. Inspection and injected damage access the files directly."""
 
     def __init__(self, plan: ClusterPlan, folder: Path, machines: Mapping[str, LiveMachine]) -> None:
         super().__init__(plan)
@@ -25,14 +25,14 @@ class LiveDisk(QuorumStore):
         self._files = RealFiles(folder)
 
     def ask(self, host: str, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
-        """In the node's cluster service. Raises UnreachableError."""
+        """Execute the operation in the node's Cluster service. Raises UnreachableError."""
         return self._machines[host].ask_service("store", operation, arguments, self.refuses)
 
     def look_up(self, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
         return self._files.carry_out(operation(*arguments))
 
     def landed(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:
-        """Whether a save that nobody was told of is the newest image all the same."""
+        """Return whether an unacknowledged save became the newest image."""
         image = self._looked_up(checkpoint)
         return isinstance(image, Image) and image.version >= version and image.tree == tree
 

@@ -1,9 +1,9 @@
-r"""The quorum disk of a live run: a shared folder, the store's file effects on it, and a reservation with a lock.
+"""File access for the live quorum disk: the store's file effects in a shared folder, and a lock as the reservation.
 
     DISK/MSCS/...        the store's own files (`failsim.checkpoint.store`)
-    DISK/reservation     locked by the owner's process for as long as that lives, and says who it is
+    DISK/reservation     contains the owner's name; locked for the lifetime of its process
 
-Durability is the file system's: contents by fsync of the file, names by fsync of the folder.
+Contents are made durable by fsync of the file, names by fsync of the folder.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ class RealFiles:
         self.root.mkdir(parents=True, exist_ok=True)
 
     def carry_out(self, operation: Op[Any], *, refuses: bool = False) -> Any:
-        """An operation of the store; `refuses`: every change is refused, as by a disk that is write-protected."""
+        """Execute a store operation. With `refuses`, all changes fail, as on a write-protected disk."""
 
         def performed(effect: Any) -> Any:
             reads = isinstance(effect, ListFolder | ReadFile)
@@ -51,7 +51,7 @@ class RealFiles:
         return carry_out(operation, performed)
 
     def perform(self, effect: Any) -> Any:
-        """The answer to one file effect; an error of the system as the Win32 error that fits."""
+        """Perform one file effect, and map an OS error to the closest Win32 error."""
         try:
             return self._perform(effect)
         except FileNotFoundError:
@@ -96,7 +96,7 @@ class Reservation:
         self._file: int | None = None
 
     def reserve(self, node: str) -> str | None:
-        """Own the disk; None, or the node whose process owns it and does not go away."""
+        """Acquire the lock. Return None, or the name of the node that still holds it after the timeout."""
         if self._file is not None:
             return None
         file = os.open(self._path, os.O_RDWR | os.O_CREAT, 0o600)

@@ -1,4 +1,4 @@
-"""The real ground: real time, a folder for each node and for the quorum disk, and the processes of a cluster."""
+"""The live backend: real time, real processes, and a folder for each node and for the quorum disk."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from failsim.registry import KeyTree
 
 
 class LiveGround:
-    """A cluster that runs. Leave it as a context manager: its processes end with it, whatever happens."""
+    """A running cluster. Use it as a context manager, so that its processes always end."""
 
     def __init__(
         self, plan: ClusterPlan, registries: dict[str, KeyTree], folder: Path, speed: float, ground: str
@@ -45,12 +45,12 @@ class LiveGround:
             for machine in self._nodes.values():
                 machine.start_service()
         except BaseException:
-            self.close()  # nobody else can: who made this has nothing of it yet
+            self.close()  # the caller has no reference to close yet
             raise
         self.clock = LiveClock(speed)
 
     def carry(self, operation: Operation) -> Op[None]:
-        """In the cluster service of the operation's node; here, what has none: a timer, a start, the lazy writer."""
+        """Run the operation in its node's Cluster service. Hostless operations, starts and flushes run here."""
         if operation.host is None or isinstance(operation, Boot | StartService | Flush):
             return operation.run()
         return carried(self._nodes[operation.host], operation)
@@ -64,12 +64,12 @@ class LiveGround:
         raise AssertionError("a real cluster cannot be copied")
 
     def shut_down(self) -> None:
-        """The run is over, and every node's files are to hold its registry."""
+        """Write every node's registry to its files at the end of the run."""
         for machine in self._nodes.values():
             machine.shut_down()
 
     def close(self) -> None:
-        """End every process, and remove what only they needed. The folders of nodes and disk stay."""
+        """End all processes and remove their temporary files. The node and disk folders remain."""
         self._template.close()
         atexit.unregister(self.close)
 

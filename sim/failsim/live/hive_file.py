@@ -1,7 +1,7 @@
-"""A registry on a node's own disk: a hive file and its log, so that a crash in a flush leaves the old or the new one.
+"""A registry hive file with a write-ahead log, so that a crash during a flush leaves the old or the new contents.
 
-The log is written and flushed first, then the hive, then the log is emptied. A hive that does not read is made anew
-from a log that is whole; a log that is not whole belongs to a flush that never counted.
+A flush writes and syncs the log, then the hive, and then empties the log. A complete log recovers an unreadable hive.
+An incomplete log belongs to an uncommitted flush and is ignored.
 """
 
 from __future__ import annotations
@@ -23,14 +23,14 @@ class HiveFile:
         self.log = folder / "SYSTEM.LOG"
 
     def write(self, tree: KeyTree) -> None:
-        """Make the tree durable, whole or not at all."""
+        """Store the tree durably and atomically."""
         data = write_hive(tree.without_volatile())
         _write(self.log, sha256(data).digest() + data)
         _write(self.hive, data)
         _write(self.log, b"")
 
     def read(self) -> KeyTree:
-        """What the last flush that counts has left."""
+        """Return the tree of the last committed flush."""
         logged = self.log.read_bytes() if self.log.exists() else b""
         digest, data = logged[:_DIGEST], logged[_DIGEST:]
         if data and sha256(data).digest() == digest:

@@ -1,11 +1,11 @@
-"""A node of a live run: its processes, and the registry as each of them reaches it.
+"""A live node: its processes and their access to the registry.
 
-    registry service   the node's system; lives from power-up to power loss
-    cluster service    runs the engine; reaches the registry by a connection of its own
-    applications       one for each resource that is online here
+    registry service   the node's operating system; lives from power-up to power loss
+    cluster service    runs the engine; has its own connection to the registry
+    applications       one for each resource that is online on the node
 
-On the ground "wine" the node's folder is a Wine prefix, and its wineserver and the agent belong to the system.
-A power loss is SIGKILL to all of them; what is left is the node's hive file.
+On the "wine" backend the node's folder is a Wine prefix, and its wineserver and agent are part of the system.
+A power loss sends SIGKILL to all of them, and only the node's hive file remains.
 """
 
 from __future__ import annotations
@@ -29,11 +29,11 @@ from failsim.live.wine import Prefix
 from failsim.registry import KeyPath, KeyTree, Value
 
 FIRST = 600.0
-"""Seconds within which a system starts: the first of all has Wine made."""
+"""Seconds to wait for a system to start. The very first start has to create the Wine prefix."""
 
 
 class RegistryOf:
-    """A node's registry, as one of its processes reaches it: each verb is a request to that process."""
+    """A proxy for a node's registry that sends each call through one of the node's processes."""
 
     def __init__(self, machine: LiveMachine, worker: Worker | None, *, service: bool = False) -> None:
         self._machine = machine
@@ -52,7 +52,7 @@ class RegistryOf:
 
     @property
     def root(self) -> KeyTree:
-        """The whole tree; of a node that is switched off, what its disk holds."""
+        """The whole tree, read from disk if the node is off."""
         if self._worker is None:
             return self._machine.on_disk
         root: KeyTree = self._ask("root")
@@ -103,7 +103,7 @@ class RegistryOf:
 
 
 class LiveMachine:
-    """One node. `address`: its socket file, in a folder of our own, since such a name has to be short."""
+    """One node. `address` is its socket file, which is in a separate folder because socket paths must be short."""
 
     def __init__(
         self, name: str, folder: Path, address: str, disk: Path, setup: KeyTree, template: Template, ground: str
@@ -129,13 +129,13 @@ class LiveMachine:
 
     @property
     def registry(self) -> RegistryOf:
-        """As the cluster service reaches it, or, where that does not run, as the system itself does."""
+        """The registry, accessed through the Cluster service if it runs, and otherwise directly."""
         if self.service is not None:
             return RegistryOf(self, self.service, service=True)
         return RegistryOf(self, self._system)
 
     def registry_of(self, by: str) -> RegistryOf:
-        """As an operator's tool reaches it, or a resource's own process (one started by hand included)."""
+        """Return the registry as accessed by an operator or a resource's process, however started."""
         if by == OPERATOR:
             return RegistryOf(self, self._system)
         if by not in self.applications:
@@ -157,7 +157,7 @@ class LiveMachine:
     # --- power --------------------------------------------------------------------------------------------
 
     def switch_on(self, setup: KeyTree | None) -> None:
-        """Start the system, which finds this registry (with the volatile keys that no disk has) or its own disk's."""
+        """Start the system with the registry `setup` (including volatile keys), or from disk if None."""
         assert self._system is None, f"{self.name} is already running"
         worker = Worker(self._template, registry_service.__name__, str(self.folder), self._address, self.ground)
         worker.tell("begin", setup)
@@ -196,7 +196,7 @@ class LiveMachine:
         self.opened.clear()
 
     def shut_down(self) -> None:
-        """The run is over: the node's own files hold its registry, also Wine's, for whoever looks into them."""
+        """Write the registry to the node's files, including Wine's, for inspection after the run."""
         if self.running:
             self.flush()
         if self._prefix is not None:
@@ -258,7 +258,7 @@ class LiveMachine:
 
 
 class Carried:
-    """An operation that runs in a node's cluster service: looks like its generator."""
+    """A generator-like proxy for an operation that runs in a node's Cluster service."""
 
     _started = 0
 
@@ -275,7 +275,7 @@ class Carried:
         return told
 
     def close(self) -> None:
-        """Stop sending: that is the crash. The process forgets it, if it is still there."""
+        """Discard the operation, as in a crash, and notify the service if it is still running."""
         try:
             self._machine.ask_service("close", self._number)
         except UnreachableError:
@@ -283,7 +283,7 @@ class Carried:
 
 
 def carried(machine: LiveMachine, operation: Operation) -> Op[None]:
-    """The generator of an operation that runs in this node's cluster service. Raises UnreachableError."""
+    """Start an operation in the node's Cluster service and return its generator. Raises UnreachableError."""
     remote: Any = Carried(machine, operation)
     generator: Op[None] = remote
     return generator

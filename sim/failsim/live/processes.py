@@ -1,13 +1,11 @@
-"""The operating-system processes of a live run: made from a clean template, asked one thing at a time, always reaped.
+"""Worker processes for a live run: a fork server and a synchronous request-reply protocol.
 
-A template process is started once, and forks a worker whenever one is wanted: a worker is there in a millisecond and
-shares nothing with the program that uses failsim. It has one connection, to whoever wanted it. Nothing listens: the
-connections are pairs of sockets.
+The server (the "template") starts once and forks workers on demand. A worker starts in a millisecond and shares nothing
+with the program that uses failsim. Its one connection is a socket pair to its requester; nothing listens.
 
-Whatever a run starts lies below its template, also what a worker's own programs leave behind them (Linux:
-PR_SET_CHILD_SUBREAPER), and the template ends when nobody can ask it any more, however failsim itself ends: first it
-kills all that lies below it. It ignores the signals of a terminal, Ctrl-C is failsim's to handle. Workers die with
-SIGKILL when the template does (PR_SET_PDEATHSIG).
+All processes of a run, including orphans, are descendants of the server (Linux: PR_SET_CHILD_SUBREAPER). When its
+connection closes, however failsim ends, the server kills them all and exits. It ignores terminal signals, because
+failsim handles Ctrl-C. Workers get SIGKILL if the server dies (PR_SET_PDEATHSIG).
 """
 
 from __future__ import annotations
@@ -35,7 +33,7 @@ _PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
 _PRELOADED = ("failsim.live.registry_service", "failsim.live.cluster_service", "failsim.live.application")
 
 PATIENCE = 60.0
-"""Seconds within which a worker answers; one that does not is taken for dead."""
+"""Seconds after which a worker that has not replied is considered dead."""
 
 
 class GoneError(Exception):
@@ -43,9 +41,9 @@ class GoneError(Exception):
 
 
 class Template:
-    """The process that workers are forked from. Ends with its last use, and with this program.
+    """The process that forks workers. It ends on `close`, or when this program ends.
 
-    `folder`: one of our own for what workers need, as their socket files, as long as it lives.
+    `folder`: a private temporary folder for the workers' socket files, removed when the server ends.
     """
 
     def __init__(self) -> None:
@@ -63,7 +61,7 @@ class Template:
         self._socket = ours
 
     def fork(self, module: str, arguments: tuple[Any, ...]) -> tuple[int, Connection]:
-        """A worker that runs the module's `main(connection, *arguments)`: its process id, and our end."""
+        """Fork a worker that runs the module's `main(connection, *arguments)`. Return its pid and connection."""
         ours, theirs = socket.socketpair()
         socket.send_fds(self._socket, [b"f"], [theirs.fileno()])
         theirs.close()
@@ -73,7 +71,7 @@ class Template:
         return pid, connection
 
     def kill(self, pid: int) -> None:
-        """SIGKILL to a worker; it is gone and reaped when this returns."""
+        """Send SIGKILL to a worker and wait until it is reaped."""
         ours, theirs = socket.socketpair()
         socket.send_fds(self._socket, [b"k"], [theirs.fileno()])
         theirs.close()
@@ -81,29 +79,29 @@ class Template:
             ask(connection, pid)
 
     def close(self) -> None:
-        """End the template, every worker with it, and all that they started."""
+        """End the server, all workers and their descendants."""
         self._socket.close()
         self._process.wait()
 
 
 class Worker:
-    """A process that runs `main` of a module of ours."""
+    """A process that runs the `main` function of a failsim module."""
 
     def __init__(self, template: Template, module: str, *arguments: Any) -> None:
         self._template = template
         self.pid, self.connection = template.fork(module, arguments)
 
     def ask(self, *request: Any) -> Any:
-        """The worker's answer. Raises Win32Error where it says so, GoneError where it is gone."""
+        """Send a request and return the reply. Raises Win32Error, WorkerGoneError."""
         self.tell(*request)
         return self.told()
 
     def tell(self, *request: Any) -> None:
-        """Ask without waiting for the answer. Raises GoneError."""
+        """Send a request without waiting for the reply. Raises WorkerGoneError."""
         tell(self.connection, *request)
 
     def told(self, patience: float = PATIENCE) -> Any:
-        """The answer to what it was told. Raises Win32Error, GoneError."""
+        """Wait for the reply to `tell`. Raises Win32Error, WorkerGoneError."""
         return told(self.connection, patience)
 
     def kill(self) -> None:
@@ -113,13 +111,13 @@ class Worker:
 
 
 def ask(connection: Connection, *request: Any) -> Any:
-    """One request and its answer. Raises Win32Error, GoneError."""
+    """Send a request and return the reply. Raises Win32Error, WorkerGoneError."""
     tell(connection, *request)
     return told(connection)
 
 
 def tell(connection: Connection, *request: Any) -> None:
-    """One request; `told` waits for its answer. Raises GoneError."""
+    """Send a request without waiting for the reply. Raises WorkerGoneError."""
     try:
         connection.send(request)
     except OSError:
@@ -127,7 +125,7 @@ def tell(connection: Connection, *request: Any) -> None:
 
 
 def told(connection: Connection, patience: float = PATIENCE) -> Any:
-    """The answer to a request. Raises Win32Error, GoneError."""
+    """Wait for the reply to a request. Raises Win32Error, WorkerGoneError."""
     try:
         if not connection.poll(patience):
             raise GoneError
@@ -140,7 +138,7 @@ def told(connection: Connection, patience: float = PATIENCE) -> Any:
 
 
 def answer(connection: Connection, perform: Callable[..., Any]) -> None:
-    """Answer one request with what `perform` makes of it. Raises EOFError where nobody asks any more."""
+    """Receive one request and reply with the result of `perform`. Raises EOFError if the peer has disconnected."""
     request = connection.recv()
     made: tuple[int | None, Any]
     try:
@@ -150,11 +148,11 @@ def answer(connection: Connection, perform: Callable[..., Any]) -> None:
     connection.send(made)
 
 
-# --- in the template ----------------------------------------------------------------------------------------------
+# --- in the fork server -------------------------------------------------------------------------------------------
 
 
 def serve(number: int, folder: str) -> None:
-    """Fork and kill workers on request, until whoever started this goes away; then leave nothing behind."""
+    """Fork and kill workers on request until the parent disconnects, then clean up."""
     ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1)
     for ignored in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(ignored, signal.SIG_IGN)
@@ -184,14 +182,14 @@ def _serve(asked: socket.socket) -> None:
 
 
 def _kill(workers: set[int], pid: int) -> None:
-    if pid in workers:  # else it has died, and its number may be another's
+    if pid in workers:  # otherwise it has died, and its pid may have been reused
         os.kill(pid, signal.SIGKILL)
         os.waitpid(pid, 0)
         workers.discard(pid)
 
 
 def _reaped() -> set[int]:
-    """The children that have ended, of workers' programs those too that lost their parent."""
+    """Reap all ended children, including adopted orphans, and return their pids."""
     found: set[int] = set()
     with contextlib.suppress(ChildProcessError):
         while pid := os.waitpid(-1, os.WNOHANG)[0]:
@@ -200,7 +198,7 @@ def _reaped() -> set[int]:
 
 
 def _kill_all_below() -> None:
-    """Kill children until there are none: those of a child that ends become ours."""
+    """Kill children until none are left. A killed child's own children are reparented to this process."""
     while children := _children():
         for child in children:
             os.kill(child, signal.SIGKILL)
@@ -219,7 +217,7 @@ def _children() -> list[int]:
 
 
 def _work(connection: Connection) -> None:
-    """A worker's whole life. It ends where nobody asks it any more, or what it stands on is gone."""
+    """Run a worker until its peer disconnects or a service that it depends on is gone."""
     status = 1
     try:
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
@@ -229,6 +227,6 @@ def _work(connection: Connection) -> None:
             importlib.import_module(module).main(connection, *arguments)
         status = 0
     except Exception:
-        traceback.print_exc()  # a mistake of ours, which to others looks like a crash
+        traceback.print_exc()  # a bug in failsim, which other processes see as a crash
     finally:
         os._exit(status)

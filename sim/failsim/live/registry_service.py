@@ -1,9 +1,9 @@
-"""A node's registry service: the process that holds the node's registry, for every program that runs on the node.
+"""A node's registry service: the process that holds the registry for all programs on the node.
 
-Serves:  a socket file with mode 600; a request is a verb of `failsim.registry.Registry` and its arguments.
-Stands:  on a registry of ours in its memory (the ground "files"), or on a prefix's through Wine's calls ("wine").
-Keeps:   what was flushed of it in the node's hive file. A power loss is SIGKILL to it, and to all of Wine.
-Handles: watches belong to the connection that made them, and go with it; keys are held open by another process.
+Protocol: a Unix socket with mode 600; a request is a method name of `failsim.registry.Registry` and its arguments.
+Storage:  an in-memory registry (backend "files"), or the registry of a Wine prefix ("wine").
+Flush:    writes the node's hive file. A power loss sends SIGKILL to this process and to all of Wine.
+Handles:  watches end with the connection that created them; open keys are held by another process.
 """
 
 from __future__ import annotations
@@ -39,11 +39,11 @@ VERBS = frozenset(
         "take_signals",
     }
 )
-"""What may be asked of a registry, by name."""
+"""The registry methods that clients may call."""
 
 
 class RegistryService:
-    """The service's state: the registry, and whose its watches are. `begin` is the first that is asked of it."""
+    """The registry and each client's watches. The first request must be `begin`."""
 
     def __init__(self, folder: Path, ground: str) -> None:
         self.folder = folder
@@ -54,7 +54,7 @@ class RegistryService:
         self.watches: dict[Connection, set[int]] = {}
 
     def begin(self, setup: KeyTree | None) -> str | None:
-        """The registry as the scenario finds it, or (None) as the disk has it; why it cannot be, in one line."""
+        """Load the registry from `setup`, or from disk if None. Return a one-line error or None."""
         tree = self.file.read() if setup is None else setup
         try:
             self.registry = self._of_wine(tree) if self.ground == "wine" else Registry(tree)
@@ -64,7 +64,7 @@ class RegistryService:
         return None
 
     def _of_wine(self, tree: KeyTree) -> WineRegistry:
-        """Wine's registry with this in it; started once more where Wine dies of its start, as it does now and then."""
+        """Start Wine with `tree` in its registry. Retry once, as Wine sometimes dies on startup."""
         try:
             return WineRegistry(power_up(self.folder), tree)
         except WineError:
@@ -72,13 +72,12 @@ class RegistryService:
             return WineRegistry(power_up(self.folder), tree)
 
     def flush(self) -> None:
-        """The lazy writer comes by."""
         root = self.registry.root
         self.file.write(root)
         self.flushed = root
 
     def perform(self, client: Connection, verb: str, *arguments: Any) -> Any:
-        """Answer one request of a client. Raises Win32Error, and GoneError where Wine has died."""
+        """Answer one client request. Raises Win32Error, or WorkerGoneError if Wine has died."""
         try:
             return self._perform(client, verb, *arguments)
         except WineError:
@@ -104,14 +103,14 @@ class RegistryService:
         return made
 
     def gone(self, client: Connection) -> None:
-        """The client has ended; its watches are closed."""
+        """Close the watches of a disconnected client."""
         for watch in self.watches.pop(client, ()):
             with contextlib.suppress(Win32Error, WineError):
                 self.registry.unwatch(watch)
 
 
 def main(parent: Connection, folder: str, address: str, ground: str) -> None:
-    """Serve until whoever started this goes away."""
+    """Serve requests until the parent disconnects."""
     service = RegistryService(Path(folder), ground)
     Path(address).unlink(missing_ok=True)
     with socket.socket(socket.AF_UNIX) as listener:
@@ -135,13 +134,12 @@ def main(parent: Connection, folder: str, address: str, ground: str) -> None:
 
 
 def connect(address: str) -> Connection:
-    """A client's connection to the service at this address."""
     client = socket.socket(socket.AF_UNIX)
     client.connect(address)
     return Connection(client.detach())
 
 
 def set_up(folder: Path, registry: KeyTree) -> None:
-    """A node's disk as its administrator left it."""
+    """Create a node's folder with its initial hive file."""
     folder.mkdir(parents=True, exist_ok=True)
     HiveFile(folder).write(registry)

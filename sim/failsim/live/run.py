@@ -1,4 +1,4 @@
-"""A run of a scenario on real processes and files: the same interpreter, engine and cluster, on the live ground."""
+"""Runs a scenario on real processes and files, with the same interpreter, engine and cluster model."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from failsim.registry import KeyTree
 from failsim.scenario.model import Fault, FaultKind, Scenario
 
 SPEED = 60.0
-"""Seconds of a scenario that pass in a real one."""
+"""Scenario seconds per real second."""
 
 SIMULATED = (
     FaultKind.FREEZE,
@@ -28,18 +28,18 @@ SIMULATED = (
     FaultKind.QUORUM_SLOW,
     FaultKind.IGNORE_RESERVATIONS,
 )
-"""Faults of the quorum disk that a folder does not have, and a stall that only simulated time can wait out."""
+"""Quorum disk faults that a folder cannot have, and a freeze, which needs simulated time."""
 
 
 class LiveRun(msgspec.Struct, frozen=True):
-    """What a live run leaves: its history, and the longest that anything was late, in real seconds."""
+    """The result of a live run: its history and its largest lag, in real seconds."""
 
     history: tuple[AnyEvent, ...]
     lag: float
 
 
 def unreal(scenario: Scenario) -> str | None:
-    """Why a scenario cannot run live, in one sentence; None where it can."""
+    """Return one sentence on why the scenario cannot run live, or None if it can."""
     if scenario.cluster.profile is not Profile.NT4:
         return f"'live' does not support profile {scenario.cluster.profile.value!r}; use 'failsim run' to simulate it"
     faults = [step.act for step in scenario.steps if isinstance(step.act, Fault)]
@@ -60,9 +60,9 @@ def run(
     until: int | None = None,
     watch: Callable[[LiveGround], None] | None = None,
 ) -> LiveRun:
-    """Run a scenario below an empty folder, its nodes on hive files or on Wine prefixes. Raises RunError.
+    """Run a scenario in an empty folder, with nodes on hive files or Wine prefixes. Raises RunError.
 
-    `watch` is called with the ground once its processes run: a test's way to them.
+    `watch` is a test hook, called with the backend once its processes are running.
     """
     reason = unreal(scenario) or (wine.missing() if ground == "wine" else None)
     if reason is not None:

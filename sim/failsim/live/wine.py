@@ -1,18 +1,18 @@
-r"""A Win32 registry that is none of ours: a Wine prefix, and the agent that stays in it.
+"""An independent Win32 registry: a Wine prefix, controlled through a resident agent program.
 
-Models:  one machine. The prefix is its disk, its wineserver the kernel that holds the registry, `agent.c` a program
-         that makes one registry call for each line it reads; `reg.exe` is Wine's own.
-Faults:  loss of power: the prefix's wineserver gets SIGKILL, and what it had not written to the prefix is gone.
-Never:   another prefix's processes: the server is found by the lock that it holds, not by its name.
-Holds:   a prefix that is left as a context manager, or open when Python ends, leaves no process of its own behind.
-         One whose programs have all died ends by itself: a wineserver goes with its last program (`-p0`; seen).
-Without: Windows services, desktop and menus: a registry needs none of them, each is a process more, and a machine
-         without them is made in 2.5 s instead of 5 s and starts in 0.2 s instead of 0.9 s (seen).
-Needs:   `wine` and `x86_64-w64-mingw32-gcc` on the path; `missing` says in one line which is not there.
+Models:   one machine. The prefix is its disk, and its wineserver is the kernel that holds the registry. `agent.c` makes
+          one registry call per input line; `reg.exe` is Wine's own.
+Faults:   power loss: the wineserver gets SIGKILL, and changes not yet written to the prefix are lost.
+Never:    touches another prefix's processes: the server is found by its lock, not by its name.
+Holds:    a prefix leaves no processes behind when its context manager exits or Python ends. If all its programs die,
+          the wineserver exits by itself (`-p0`; observed).
+Without:  Windows services, desktop and menus, which a registry does not need and which each add a process. This cuts
+          creation from 5 s to 2.5 s and startup from 0.9 s to 0.2 s (observed).
+Needs:    `wine` and `x86_64-w64-mingw32-gcc` on the path; see `missing_tools`.
 
-Wine keeps a prefix's server folder in the temporary folder: `.wine-UID/server-DEVICE-INODE` (man wineserver, FILES),
-in Debian's build `NAME/server-DEVICE-INODE` with NAME in the prefix's file `wineserver` (both seen). `lock` in it is
-locked as long as the server lives, and the kernel knows by whom (fcntl, F_GETLK): so does `wineserver -k`.
+The server folder is in the temporary folder: `.wine-UID/server-DEVICE-INODE` (man wineserver, FILES), or on Debian
+`NAME/server-DEVICE-INODE` with NAME in the prefix's file `wineserver` (both observed). The server locks the file `lock`
+there while it runs, and fcntl F_GETLK returns its pid. `wineserver -k` finds it the same way.
 """
 
 from __future__ import annotations
@@ -47,12 +47,12 @@ PACKAGES = {"wine": "wine wine64", "wineserver": "wine wine64", COMPILER: "gcc-m
 """The programs that are needed, and the Debian packages that have them."""
 
 PATIENCE = 60.0
-"""Seconds within which the agent answers, a wait that was asked for aside, and within which Wine starts or ends."""
+"""Seconds allowed for Wine to start or stop, and for the agent to reply (on top of any requested wait)."""
 
 CODE_PAGE = "cp437"
-"""How programs of a prefix without a locale write into a file: the OEM code page of the United States."""
+"""The encoding of file output in a prefix without a locale: the US OEM code page."""
 
-_DOWNLOADED = "mscoree,mshtml"  # Wine would ask whether to
+_DOWNLOADED = "mscoree,mshtml"  # Wine would offer to download these
 _SERVICES = "services.exe,explorer.exe,winemenubuilder.exe"
 _DYING = """
 import ctypes, os, sys
@@ -60,18 +60,19 @@ ctypes.CDLL(None).prctl(1, 9)  # PR_SET_PDEATHSIG, SIGKILL; an exec keeps it
 if os.getppid() == int(sys.argv[1]):
     os.execvp(sys.argv[2], sys.argv[2:])
 """
-"""Runs a program that dies with the thread that started it. The end of its input would do, but for an agent whose
-wineserver was killed while it started: it waits for ever (seen)."""
+"""A launcher for a program that dies with the thread that started it. EOF on stdin is not enough: an agent whose
+wineserver was killed during startup waits forever (observed).
+"""
 _FLOCK = "hhqqi4x"  # struct flock on 64-bit Linux: type, whence, start, length, process
 _OUTPUT, _ERRORS, _INPUT = "failsim.out", "failsim.err", "failsim.in"
 
 
 class WineError(Exception):
-    """Wine or its agent is not there or did not do as asked; the message is one line."""
+    """Wine or the agent is missing or has failed. The message is one line."""
 
 
 def missing() -> str | None:
-    """What is not installed, in one line; None where nothing is missing."""
+    """Return one line that names the missing programs, or None."""
     absent = [program for program in PACKAGES if shutil.which(program) is None]
     if not absent:
         return None
@@ -89,12 +90,12 @@ def _demand() -> None:
 
 
 def cache_folder() -> Path:
-    """Where what is built once stays: `$XDG_CACHE_HOME/failsim`, by default `~/.cache/failsim`."""
+    """Return the build cache: `$XDG_CACHE_HOME/failsim`, by default `~/.cache/failsim`."""
     return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "failsim"
 
 
 def build_agent(cache: Path | None = None) -> Path:
-    """The agent's program, built where this version of its source has not been built yet. Raises WineError."""
+    """Return the agent's executable, and compile it if this version is not cached. Raises WineError."""
     _demand()
     folder = cache_folder() if cache is None else cache
     version = sha256(SOURCE.read_bytes() + Path(__file__).read_bytes()).hexdigest()[:16]
@@ -110,12 +111,12 @@ def build_agent(cache: Path | None = None) -> Path:
         done = subprocess.run(command, capture_output=True, text=True, encoding="utf-8", check=False)
         if done.returncode:
             raise WineError(f"cannot compile the Wine helper {SOURCE.name}: {done.stderr.strip().splitlines()[0]}")
-        made.replace(program)  # whole or not at all, whoever else builds it at the same time
+        made.replace(program)  # atomic, so concurrent builds are safe
     return program
 
 
 class Ran(msgspec.Struct, frozen=True):
-    """What a program of the prefix came to; `status` None: it did not end in time and was ended."""
+    """The result of a program run in the prefix. `status` is None if it timed out and was terminated."""
 
     status: int | None
     output: str
@@ -123,10 +124,10 @@ class Ran(msgspec.Struct, frozen=True):
 
 
 class Agent:
-    """The verbs of `failsim.registry.Registry`, made by a Win32 program in a prefix.
+    """The operations of `failsim.registry.Registry`, performed by a Win32 program in a prefix.
 
-    A key is a path below HKEY_LOCAL_MACHINE or the number of a handle. A verb that Win32 refuses raises
-    `Win32Error` with Win32's number; one that is no number of ours, and an agent that is gone, WineError.
+    A key is a path below HKEY_LOCAL_MACHINE or a handle number. A failed call raises `Win32Error`. An unknown error
+    code or a dead agent raises `WineError`.
     """
 
     def __init__(self, prefix: Prefix, program: Path) -> None:
@@ -145,7 +146,7 @@ class Agent:
     # --- reading ------------------------------------------------------------------------------------------
 
     def query_key(self, key: KeyPath | int) -> KeyTree:
-        """The key with all below it, in one answer (volatility is not among what Win32 tells)."""
+        """Return the key's whole tree in one request. Win32 does not report which keys are volatile."""
         return _read_tree(self._ask("dump", _key(key)))
 
     def query_value(self, key: KeyPath | int, name: str) -> Value:
@@ -174,7 +175,7 @@ class Agent:
         return created == "1"
 
     def link_key(self, key: KeyPath, target: KeyPath) -> None:
-        """RegCreateKeyEx with REG_OPTION_CREATE_LINK: who opens `key` from then on opens `target`."""
+        """RegCreateKeyEx with REG_OPTION_CREATE_LINK: opening `key` then opens `target`."""
         self._ask("link", _text(str(key)), _text(rf"\Registry\Machine\{target}"))
 
     def set_value(self, key: KeyPath | int, name: str, value: Value) -> None:
@@ -194,16 +195,15 @@ class Agent:
         self._ask("deltree", _below(below), _text(str(key)))
 
     def restore_key(self, key: KeyPath | int, tree: KeyTree, *, quiet: bool = True) -> None:
-        """Make what is in a key and below it equal to `tree`; what is equal already is not written.
+        """Make the key's contents equal to `tree`, writing only the differences.
 
-        RegRestoreKey's effect (Wine's own reads no hive), but for the case of keys' names that are there already.
-        `quiet`: as documented of that (fact 103), no watch of this agent sees it; another program's
-        change in the same instant is not seen by it either.
+        This emulates RegRestoreKey (Wine's reads no hive), except that existing key names keep their case.
+        `quiet`: this agent's watches miss the change, as documented (fact 103), and any simultaneous change by others.
         """
         self._ask("replace", _key(key), str(int(quiet)), *_tree_words(tree))
 
     def flush(self, key: KeyPath | int) -> None:
-        """RegFlushKey. Wine 8.0 says yes and writes nothing: what must outlive a power loss needs a `shut_down`."""
+        """RegFlushKey. Wine 8.0 reports success but writes nothing; only `shut_down` makes changes durable."""
         self._ask("flush", _key(key))
 
     # --- handles and watches ------------------------------------------------------------------------------
@@ -214,7 +214,7 @@ class Agent:
         return int(handle)
 
     def close_key(self, handle: int) -> None:
-        """RegCloseKey. INVALID_HANDLE for no handle of ours."""
+        """RegCloseKey. Raises INVALID_HANDLE for a handle that this agent did not open."""
         self._ask("close", str(handle))
 
     def watch(
@@ -241,20 +241,20 @@ class Agent:
         return self.wait(watch, 0)
 
     def wait(self, watch: int, seconds: float) -> bool:
-        """Wait for the event, at most so long; whether it is set."""
+        """Wait up to `seconds` for the event, and return whether it is set."""
         (given,) = self._ask("wait", str(watch), str(int(seconds * 1000)), patience=seconds + PATIENCE)
         return given == "1"
 
     def signals(self, seconds: float = 0) -> tuple[int, ...]:
-        """The watches whose events are set; waits at most so long for one of the first 64 to be."""
+        """Return the watches whose events are set, after waiting up to `seconds` for one of the first 64."""
         return tuple(map(int, self._ask("signals", str(int(seconds * 1000)), patience=seconds + PATIENCE)))
 
     # --- programs -----------------------------------------------------------------------------------------
 
     def run(self, command: str, *, typed: str = "", seconds: float = PATIENCE) -> Ran:
-        """Run a command line in the prefix, `typed` its input; the folder it runs in is the prefix's own.
+        """Run a command line in the prefix's folder, with `typed` as its input.
 
-        Output goes into files: Wine's background processes would inherit a pipe and hold it open.
+        Output goes to files, because Wine's background processes would inherit a pipe and hold it open.
         """
         disk = self.prefix.folder / "drive_c"
         (disk / _INPUT).write_text(typed, encoding=CODE_PAGE)
@@ -266,10 +266,10 @@ class Agent:
         read = [(disk / name).read_text(encoding=CODE_PAGE) for name in (_OUTPUT, _ERRORS)]
         return Ran(status, *read)
 
-    # --- talking ------------------------------------------------------------------------------------------
+    # --- protocol -----------------------------------------------------------------------------------------
 
     def _ask(self, *words: str, patience: float = PATIENCE) -> list[str]:
-        """The words of the agent's answer. Raises Win32Error, WineError."""
+        """Send a request and return the words of the reply. Raises Win32Error, WineError."""
         assert self._process.stdin is not None
         message = memoryview((" ".join(words) + "\n").encode("ascii"))
         try:
@@ -309,7 +309,7 @@ class Agent:
         return self._process.poll() is None
 
     def close(self) -> None:
-        """End the agent: its input ends; one that does not follow is killed. Reaps the process."""
+        """Close the agent's input, kill it if it does not exit, and reap it."""
         for pipe in (self._process.stdin, self._process.stdout):
             if pipe is not None:
                 with contextlib.suppress(OSError):
@@ -321,7 +321,7 @@ class Agent:
             self._process.wait()
 
     def kill(self) -> None:
-        """SIGKILL to the agent alone: a program that crashes. Reaps the process."""
+        """Kill and reap only the agent, to model a program crash."""
         self._process.kill()
         self.close()
 
@@ -336,7 +336,7 @@ class _TookTooLongError(Exception):
     """A program that was run did not end in time."""
 
 
-# --- the agent's words ----------------------------------------------------------------------------------------
+# --- wire format ----------------------------------------------------------------------------------------------
 
 
 def _hex(data: bytes) -> str:
@@ -372,7 +372,7 @@ def _tree_words(tree: KeyTree) -> Iterator[str]:
 
 
 class _Key:
-    """A key while it is read: what `KeyTree` wants all at once."""
+    """A mutable builder for a `KeyTree`."""
 
     __slots__ = ("class_name", "keys", "name", "values")
 
@@ -387,7 +387,7 @@ class _Key:
 
 
 def _read_tree(words: Sequence[str]) -> KeyTree:
-    """The tree that the words of a dump tell of."""
+    """Parse the reply to a `dump` request."""
     path: list[_Key] = []
     tree = EMPTY
 
@@ -416,7 +416,7 @@ def _read_tree(words: Sequence[str]) -> KeyTree:
 
 
 class Prefix:
-    """A Wine prefix that is there (`make`, `copy_to`): one machine with its registry."""
+    """An existing Wine prefix (see `make`, `copy_to`): one machine with its registry."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder.resolve()
@@ -437,11 +437,10 @@ class Prefix:
 
     @staticmethod
     def installed() -> Prefix:
-        r"""The prefix that nodes are copies of: made where this version of Wine has made none yet, started by nobody.
+        r"""Return the template prefix that nodes copy. It is created once per Wine version and is not run afterwards.
 
-        It has 0.7 GB of Wine's programs, which copies on the same file system share.
-        `SYSTEM\ControlSet001` leads to `CurrentControlSet`, so that both names lead to one key as on Windows (where
-        it is the other way round: fact 98). Raises WineError.
+        It has 0.7 GB of Wine programs, which copies on the same file system share. `SYSTEM\ControlSet001` links to
+        `CurrentControlSet`, so both name one key as on Windows (where the link is reversed: fact 98). Raises WineError.
         """
         _demand()
         version = subprocess.run(["wine", "--version"], capture_output=True, check=False).stdout
@@ -451,7 +450,7 @@ class Prefix:
             fcntl.flock(lock, fcntl.LOCK_EX)
             if not folder.exists():
                 making = folder.with_suffix(".making")
-                shutil.rmtree(making, ignore_errors=True)  # whoever made it was killed
+                shutil.rmtree(making, ignore_errors=True)  # left by a process that was killed
                 with Prefix.make(making) as prefix, prefix.start_agent() as agent:
                     agent.link_key(KeyPath.parse(r"SYSTEM\ControlSet001"), KeyPath.parse(r"SYSTEM\CurrentControlSet"))
                 making.rename(folder)
@@ -476,7 +475,7 @@ class Prefix:
 
     @property
     def environment(self) -> dict[str, str]:
-        """What programs of this prefix are started with; no display, no words on standard error."""
+        """The environment for this prefix's programs: no display and no debug output."""
         kept = {name: text for name, text in os.environ.items() if not name.startswith("WINE")}
         return kept | {
             "WINEPREFIX": str(self.folder),
@@ -488,7 +487,7 @@ class Prefix:
         }
 
     def _boot(self) -> None:
-        """Have Wine fill the folder. WineError where that takes too long."""
+        """Initialize the folder with wineboot. Raises WineError on timeout."""
         try:
             subprocess.run(
                 ["wineboot", "-i"],
@@ -518,7 +517,7 @@ class Prefix:
     # --- the server ---------------------------------------------------------------------------------------
 
     def server_folder(self) -> Path:
-        """Where the server's lock and socket are, for this user alone."""
+        """Return the per-user folder with the server's lock and socket."""
         seen = self.folder.stat()
         named = self.folder / "wineserver"
         try:
@@ -528,7 +527,7 @@ class Prefix:
         return Path("/tmp") / above / f"server-{seen.st_dev:x}-{seen.st_ino:x}"  # Wine's choice
 
     def server(self) -> int | None:
-        """The process id of this prefix's wineserver: who holds its lock. None where none runs."""
+        """Return the pid of the wineserver that holds this prefix's lock, or None."""
         try:
             lock = os.open(self.server_folder() / "lock", os.O_RDWR)
         except OSError:  # no folder of a server, or no prefix yet
@@ -551,10 +550,7 @@ class Prefix:
         return tuple(found)
 
     def lose_power(self) -> bool:
-        """SIGKILL to this prefix's wineserver, then to its programs; waits until it is gone. Whether one ran.
-
-        What it had not written to the prefix is gone with it.
-        """
+        """Kill the wineserver, then its programs, losing unwritten changes. Wait, and return whether one ran."""
         server = self.server()
         if server is not None:
             _end(server, signal.SIGKILL)
@@ -577,7 +573,7 @@ class Prefix:
         self._end_programs()
 
     def _end_programs(self) -> None:
-        """Those that are left without a server: Wine's own would not end by themselves (seen)."""
+        """Kill the programs left without a server. Wine's own would not exit by themselves (observed)."""
         for process in self.programs():
             _end(process, signal.SIGKILL)
 

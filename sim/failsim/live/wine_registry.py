@@ -1,18 +1,18 @@
-r"""The scenario's part of a prefix's registry, with the verbs of `failsim.registry.Registry`.
+"""The scenario's view of a Wine prefix's registry, with the interface of `failsim.registry.Registry`.
 
-Wine has keys of its own, SOFTWARE and SYSTEM among them, and a scenario knows of none but those that it has itself.
-What was in a key when the scenario first came to it is Wine's: it stays, whatever the scenario deletes or restores,
-and is not shown, until the scenario sets a value or creates a key of that name. All else below that is the scenario's.
+Wine has built-in keys, such as SOFTWARE and SYSTEM. Whatever a key contained when the scenario first used it is
+built-in: it survives deletes and restores, and is hidden until the scenario sets a value or creates a key of that name.
+Everything else belongs to the scenario.
 
-One program, the agent, makes the calls of everybody on the node, since two of them concern everybody's handles:
+One agent makes the calls for all programs on the node, because two features involve all their handles:
 
-    RegRestoreKey   fails where the key or one below it is held open, and no watch sees it (facts 103, 104); Wine
-                    has none, and a program that makes its effect can keep it from its own watches alone
-    a handle        and a watch end with the program they belong to; `RegistryService` closes them for it
+    RegRestoreKey   fails if the key or a subkey is open, and no watch sees it (facts 103, 104). Wine lacks it,
+                    and a program that emulates it can hide it only from its own watches.
+    handles         and watches end with their program; `RegistryService` closes them on its behalf.
 
-A change that another program makes, the prefix's reg.exe say, is noticed by the watches as well.
+The watches also see changes by other programs, such as the prefix's reg.exe.
 
-Never:  a handle or watch of a key that Wine has too learns of its deletion or creation, for the key itself stays.
+Never:    a handle or watch on a built-in key notices its deletion or creation, because the key itself remains.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ REGISTRY = "system.reg"
 
 
 class Wines:
-    """What is Wine's in a key that the scenario has too: upper-cased names, by which both kinds are found."""
+    """The upper-cased names of Wine's built-in subkeys and values in a key that the scenario also uses."""
 
     __slots__ = ("keys", "values")
 
@@ -46,8 +46,8 @@ class WineRegistry:
     def __init__(self, agent: Agent, tree: KeyTree) -> None:
         self._agent = agent
         self._shared = {TOP: Wines(agent, TOP)}
-        self._volatile: set[KeyPath] = set()  # Win32 does not tell it back
-        self._handles: dict[int, tuple[int, KeyPath]] = {}  # by our number, which never comes again: the agent's
+        self._volatile: set[KeyPath] = set()  # Win32 does not report volatility
+        self._handles: dict[int, tuple[int, KeyPath]] = {}  # our number (never reused) -> agent's handle, key
         self._watches: dict[int, int] = {}
         self._told: set[int] = set()  # watches whose signal was taken
         self._last = 0
@@ -63,10 +63,10 @@ class WineRegistry:
         for name, value in key.values.items():
             self.set_value(path, name, value)
 
-    # --- whose a key is -----------------------------------------------------------------------------------
+    # --- built-in keys ------------------------------------------------------------------------------------
 
     def _share(self, key: KeyPath) -> None:
-        """The scenario has this key from now on, and those above it: note what is Wine's in those that Wine has."""
+        """Make the key and its ancestors visible, and record the built-in contents of those that Wine has."""
         for depth in range(1, len(key) + 1):
             above, at = KeyPath(key.names[: depth - 1]), KeyPath(key.names[:depth])
             if at.folded[-1] not in self._shared[above].keys:
@@ -75,7 +75,7 @@ class WineRegistry:
                 self._shared[at] = Wines(self._agent, at)
 
     def _shown(self, key: KeyPath) -> KeyPath:
-        """The key, if it is not Wine's alone. Raises Win32Error FILE_NOT_FOUND."""
+        """Return the key, or raise Win32Error FILE_NOT_FOUND if it is a hidden built-in key."""
         for depth in range(1, len(key) + 1):
             above, at = KeyPath(key.names[: depth - 1]), KeyPath(key.names[:depth])
             if at.folded[-1] not in self._shared[above].keys:
@@ -137,7 +137,7 @@ class WineRegistry:
         self._agent.delete_value(key, name)
 
     def delete_tree(self, key: KeyPath) -> None:
-        """Delete a key and all below it; of a key that Wine has too, what is the scenario's."""
+        """Delete a key and its subkeys. In a built-in key, delete only the scenario's contents."""
         if self._shown(key) not in self._shared:
             self._agent.delete_tree(key)
         elif key == TOP:
@@ -157,7 +157,7 @@ class WineRegistry:
         if any(key.covers(held) for _, held in self.open_handles()):
             raise Win32Error(Win32.ACCESS_DENIED, key.hklm)
         if any(volatile != key and key.covers(volatile) for volatile in self._volatile):
-            self._replace(key, EMPTY)  # what comes back in its place is not volatile
+            self._replace(key, EMPTY)  # the restored keys must not be volatile
         self._replace(key, tree)
         self._volatile = {volatile for volatile in self._volatile if not key.covers(volatile) or volatile == key}
 
@@ -169,7 +169,7 @@ class WineRegistry:
             self._replace_ours(key, tree)
 
     def _replace_ours(self, key: KeyPath, tree: KeyTree) -> None:
-        """The same in a key that Wine has too, one call after the other."""
+        """Replace the scenario's contents of a built-in key, one call at a time."""
         before = self.query_key(key)
         for name, _ in before.keys:
             if tree.keys.get(name) is None:
@@ -185,7 +185,7 @@ class WineRegistry:
 
     @contextlib.contextmanager
     def _unseen(self) -> Iterator[None]:
-        """What is done within is seen by no watch that waited before."""
+        """Hide the changes made in this context from the watches that were armed before."""
         armed = [watch for watch in self._watches.values() if not self._agent.signalled(watch)]
         yield
         for watch in armed:
@@ -207,7 +207,7 @@ class WineRegistry:
         self._agent.close_key(self._handles.pop(handle)[0])
 
     def open_handles(self) -> tuple[tuple[int, KeyPath], ...]:
-        """The handles whose keys are there."""
+        """Return the handles whose keys still exist."""
         return tuple(self._open())
 
     def _open(self) -> Iterator[tuple[int, KeyPath]]:
@@ -251,11 +251,10 @@ class WineRegistry:
 
 
 def power_up(folder: Path) -> Agent:
-    """Start Wine on a node's prefix, which is as it was installed: what the scenario has is put into it anew.
+    """Start Wine on a node's prefix, reset to its installed registry. The caller reloads the scenario's keys.
 
-    Wine writes a prefix's registry every 30 seconds of real time and at its end, RegFlushKey notwithstanding; no
-    scenario's clock goes by that. So what the node had flushed is in its hive file, as on the other ground, and what
-    Wine wrote is not gone by. Raises WineError.
+    Wine writes its registry every 30 real seconds and on exit, regardless of RegFlushKey and of scenario time. So that
+    file is ignored, and flushed data is kept in the node's hive file, as on the "files" backend. Raises WineError.
     """
     installed = Prefix.installed()
     prefix = Prefix(folder) if (folder / REGISTRY).exists() else installed.copy_to(folder)

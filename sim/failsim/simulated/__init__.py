@@ -1,1 +1,1 @@
-"""The simulated ground of a run: SimPy's clock, and the nodes' registries and the quorum disk in memory."""
+"""The simulated backend: a SimPy clock, with the nodes' registries and the quorum disk in memory."""

@@ -1,7 +1,7 @@
-"""Beats of one interval, each of them simulated: they come round, and whoever was heard last comes last again.
+"""A shared timer for all beats of one interval, used when every beat is simulated.
 
-So one timer serves all who wait for them: it rings for each beat, and is scheduled again for the next. Only the first
-beat of a wait, which may come at any time within the interval, has a timer of its own.
+Beats of equal interval recur in a fixed order, so a FIFO queue and one rescheduled timer serve them all. Only the first
+beat of a wait, which can fall anywhere in the interval, has its own timer.
 
 Units: microseconds.
 """
@@ -17,7 +17,7 @@ from failsim.driver.core.flights import Flight
 
 
 class Round:
-    """The flights whose beats come at this interval, in the order in which they come; `land` takes one that matters."""
+    """The queue of effects that wait for beats of one interval. `land` is called for a beat that matters."""
 
     __slots__ = ("_beats", "_env", "_interval", "_land", "_rings", "_timer")
 
@@ -30,7 +30,7 @@ class Round:
         self._rings: list[Callable[[simpy.Event], None]] = [self._ring]
 
     def join(self, flight: Flight, now: int) -> None:
-        """The flight's beat has just passed by, and comes again after the interval."""
+        """Queue an effect whose beat has just passed for the next beat."""
         flight.due = due = now + self._interval
         flight.timer = beat = due, flight
         self._beats.append(beat)
@@ -40,7 +40,7 @@ class Round:
     def _await_next(self, length: int) -> None:
         if self._timer is None:
             self._timer = simpy.Timeout(self._env, length)
-        else:  # the same one again: to make a new one for each beat would take as long as all the rest
+        else:  # reuse it: creating a timer per beat would double the cost
             self._env.schedule(self._timer, delay=length)
         self._timer.callbacks = self._rings
 
@@ -48,10 +48,10 @@ class Round:
         beats = self._beats
         beat = beats.popleft()
         now, flight = beat
-        if flight.timer is beat:  # else it waits for another one by now
+        if flight.timer is beat:  # otherwise it has been rescheduled
             if flight.matters:
                 self._land(flight)
-            else:  # as `join`, for one of hundreds of thousands
+            else:  # `join`, inlined for speed
                 flight.due = due = now + self._interval
                 flight.timer = beat = due, flight
                 beats.append(beat)

@@ -1,8 +1,8 @@
-"""The clock of a simulated run: each effect in flight is a SimPy event that rings when its time is over.
+"""The simulated clock: each pending effect is a SimPy event.
 
-Transfers are small SimPy processes: they queue for the disk's one slot. A flight holds all that its timer knows, so
-that a copy of the world starts the same timers anew. What has come due is settled one by one, outside SimPy, so that
-ties are a choice and SimPy's own order is none.
+Transfers are SimPy processes that queue for the disk's single slot. A `PendingEffect` holds its timer's whole state, so
+a copy of the world can re-create the timers. Due effects are processed one by one outside SimPy, so ties are an
+explicit choice and do not depend on SimPy's order.
 
 Units: microseconds (SimPy's time is an integer here).
 """
@@ -20,11 +20,11 @@ from failsim.scenario.times import format_time
 from failsim.simulated.beat_timer import Round
 
 AT_ONCE = 20_000
-"""More than this does not come due at one instant, unless something that takes no time comes again and again."""
+"""More effects than this at one instant indicate an endless loop that takes no time."""
 
 
 class Clock:
-    """SimPy's environment, the quorum disk's one slot, and what is in flight or has come due."""
+    """The SimPy implementation of the `Clock` protocol, which documents the methods."""
 
     __slots__ = ("_at_once", "_order", "_rounds", "disk", "env", "flights", "now", "ready")
 
@@ -43,10 +43,10 @@ class Clock:
         return self._order
 
     def copy(self, running: dict[int, Running]) -> Clock:
-        """A clock at the same instant with the same flights, whose timers start anew in the same order."""
+        """Return a copy whose timers are re-created in the same order."""
         other = Clock(self.now)
         other._order = self._order
-        # Whoever has the disk's slot asks for it first; the others queue in the order in which they did.
+        # The holder of the disk's slot requests it first; the others queue in their original order.
         for flight in sorted(self.flights, key=lambda each: (each.due is None, each.order)):
             length = 0 if flight.due is None else flight.due - self.now
             other._start(flight.copy(running[flight.running.number]), length)
@@ -55,7 +55,6 @@ class Clock:
         return other
 
     def launch(self, flight: Flight) -> None:
-        """Let an effect fly: one at a time for each operation."""
         flight.order = self.next_order()
         self._start(flight, flight.length)
 
@@ -100,29 +99,25 @@ class Clock:
         self.land(flight)
 
     def land(self, flight: Flight) -> None:
-        """A flight has come due."""
         flight.timer = None
         self.flights.remove(flight.running.number)
         self.ready.append(flight)
 
     def wake(self, flight: Flight, answer: Any) -> None:
-        """End a flight's wait now, with this answer."""
         flight.order, flight.answer = self.next_order(), answer
         self.land(flight)
 
     def reschedule(self, flight: Flight, length: int | None, order: int) -> None:
-        """Let a flight come due so long from now, in this order among what comes due then; None: park it."""
         flight.timer, flight.order, flight.parked = None, order, length is None
         if length is not None:
             self._time(flight, length)
 
     def abort(self, flight: Flight) -> None:
-        """The disk is gone: a transfer, queued or under way, ends now."""
         flight.timer.interrupt()
         self.wake(flight, None)
 
     def cancel(self, number: int) -> None:
-        """The operation is no more: whatever it waited for does not matter, and a disk slot is free again."""
+        """Drop the operation's pending effect, and free the disk slot if it holds it."""
         flight = self.flights.remove(number)
         if flight is None:
             self.ready = [each for each in self.ready if each.running.number != number]
@@ -132,9 +127,9 @@ class Clock:
             flight.timer = None
 
     def advance(self, until: int) -> bool:
-        """Run to the next instant at which something comes due, not beyond `until`; False where there is none.
+        """Advance to the next instant at which an effect is due. Return False if there is none up to `until`.
 
-        Raises RunError where time never goes on.
+        Raises RunError if time never advances.
         """
         peek, step, before = self.env.peek, self.env.step, self.now
         while not self.ready:
@@ -153,7 +148,7 @@ class Clock:
         return True
 
     def drain(self) -> None:
-        """Let SimPy finish all that it has for this instant, so that a copy finds no loose ends."""
+        """Process SimPy's remaining events for this instant, so that the clock can be copied."""
         env = self.env
         while env.peek() == env.now:
             env.step()

@@ -1,12 +1,11 @@
-r"""The quorum disk: the shared disk on which the store of checkpoint images lies.
+"""The simulated quorum disk: an in-memory file system under the real image store (`failsim.checkpoint.store`).
 
-The store is the real one (`failsim.checkpoint.store`); this is the disk under it. Files are kept as values, so that a
-save costs what changed; `encode` gives their bytes where somebody wants them.
+Files are kept as values, so a save costs only as much as it changes. `encode` produces their bytes on demand.
 
 Faults:   offline; refused writes; slow transfers; an image damaged at rest.
-Never:    a crash within a save (a save lands at one instant here; the crashes between its effects are enumerated
-          elsewhere, with the same store); loss of the quorum disk itself; damage that goes unnoticed.
-Holds:    an acknowledged save survives every fault above but damage at rest, and then the one before it is used.
+Never:    a crash within a save (saves are atomic here; crashes between a save's effects are enumerated elsewhere, with
+          the same store); loss of the quorum disk itself; undetected damage.
+Holds:    an acknowledged save survives every fault above except damage at rest, after which the previous one is used.
 Units:    microseconds. One transfer at a time, first come first served.
 """
 
@@ -42,7 +41,7 @@ from failsim.registry import KeyTree, Win32
 
 
 class Damaged(msgspec.Struct, frozen=True):
-    """A file in whose bytes a bit has flipped: nobody reads what it held."""
+    """A file that is unreadable because of a flipped bit."""
 
     held: Contents
 
@@ -51,18 +50,18 @@ Files = dict[str, dict[str, Contents | Damaged]]
 
 
 class Done(msgspec.Struct):
-    """What an operation of the store has answered and left. `then`: what was done to that; None: it only read."""
+    """A store operation's result and resulting files. `then`: the cache for those files; None if it only read."""
 
-    arguments: tuple[Any, ...]  # kept alive, since it is found by their ids
+    arguments: tuple[Any, ...]  # kept alive, because the cache key contains their ids
     answer: Any
     files: Files
     then: dict[object, Done] | None
 
 
 class QuorumDisk(QuorumStore):
-    """The files by folder and name, and what is wrong with the disk.
+    """The files by folder and name, and the disk's faults.
 
-    Copies share their files, and what the store has done to them: it does the same to the same files every time.
+    Copies share their files (copy-on-write) and a cache of store operations, which are deterministic.
     """
 
     __slots__ = ("_done", "files")
@@ -73,7 +72,6 @@ class QuorumDisk(QuorumStore):
         self._done: dict[object, Done] | None = None
 
     def copy(self) -> QuorumDisk:
-        """An independent disk with the same files and faults."""
         other = QuorumDisk(self._plan)
         self._done = {} if self._done is None else self._done
         other.files, other._done = self.files, self._done
@@ -84,24 +82,24 @@ class QuorumDisk(QuorumStore):
 
     @property
     def shares_files(self) -> bool:
-        """Whether `files` is never changed again: a change is made to others that take their place."""
+        """Whether `files` is shared, and must be copied before a change."""
         return self._done is not None
 
     def ask(self, host: str, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
-        """At this instant, and on no node in particular."""
+        """Execute the operation instantly. `host` is ignored."""
         return self._run(operation, arguments)
 
     def look_up(self, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
         return self._run(operation, arguments)
 
     def landed(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:
-        """A save lands at one instant here: one that was not acknowledged has not landed."""
+        """Return False: simulated saves are atomic, so an unacknowledged one was never stored."""
         return False
 
     def damage(self, checkpoint: Checkpoint) -> tuple[int, int | None] | None:
-        """Make the newest image and its published copy unreadable: its version and the one that is left.
+        """Corrupt the newest image and its published copy. Return its version and the fallback version.
 
-        None where there is none, or where it is unreadable already.
+        Return None if there is no image or it is already unreadable.
         """
         before = self._looked_up(checkpoint)
         if not isinstance(before, Image) or before.damaged:
@@ -124,7 +122,7 @@ class QuorumDisk(QuorumStore):
         return True
 
     def images(self) -> dict[str, bytes]:
-        """Every file of the store as it lies on the disk, by its path (`/` between)."""
+        """Return the bytes of every file in the store, by `/`-separated path."""
         found = {}
         for folder, files in sorted(self.files.items()):
             for name, contents in sorted(files.items()):
@@ -132,10 +130,10 @@ class QuorumDisk(QuorumStore):
                 found[path] = _damaged(encode(contents.held)) if isinstance(contents, Damaged) else encode(contents)
         return found
 
-    # --- the disk under it --------------------------------------------------------------------------------
+    # --- the file system ----------------------------------------------------------------------------------
 
     def _run(self, operation: Callable[..., Op[Any]], arguments: tuple[Any, ...]) -> Any:
-        """Carry an operation of the store out, at this instant, unless a copy has."""
+        """Execute a store operation, or reuse its result from a copy of this disk."""
         known = self._done
         if known is None:
             return carry_out(operation(*arguments), self._perform)
@@ -149,7 +147,7 @@ class QuorumDisk(QuorumStore):
         return done.answer
 
     def _set_apart(self) -> None:
-        """Its files are about to change: those of its copies are not."""
+        """Copy the shared files before a change."""
         if self.shares_files:
             self.files, self._done = {folder: dict(files) for folder, files in self.files.items()}, None
 
@@ -204,7 +202,7 @@ class QuorumDisk(QuorumStore):
         self.files.get(folder, {}).pop(name, None)
 
     def _flush(self, effect: FlushFile | FlushFolder) -> None:
-        """Nothing is lost here: the whole disk survives every crash of a node."""
+        """Do nothing: the whole disk survives every node crash."""
 
 
 _READERS: dict[type, Callable[[QuorumDisk, Any], Any]] = {ListFolder: QuorumDisk._list, ReadFile: QuorumDisk._read}
@@ -217,10 +215,10 @@ _WRITERS: dict[type, Callable[[QuorumDisk, Any], Win32 | None]] = {
     FlushFile: QuorumDisk._flush,
     FlushFolder: QuorumDisk._flush,
 }
-"""What each file effect does, by its type: those that read, and those that a broken disk refuses."""
+"""Handlers of the file effects that a faulty disk refuses."""
 
 
 def _damaged(data: bytes) -> bytes:
-    """The bytes with one bit flipped in the middle, as on a disk at rest."""
+    """Return the bytes with one bit in the middle flipped."""
     middle = len(data) // 2
     return data[:middle] + bytes((data[middle] ^ 1,)) + data[middle + 1 :]

@@ -1,4 +1,4 @@
-"""The simulated ground: SimPy's clock, machines and quorum disk in memory, operations in this very process."""
+"""The simulated backend: a SimPy clock, in-memory machines and quorum disk, and in-process operations."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from failsim.simulated.node_registry import Machine
 
 
 class SimulatedGround:
-    """A cluster of the plan, its nodes with these registries; nothing outside this object is touched."""
+    """A self-contained backend for the plan, with the given initial registries."""
 
     __slots__ = ("clock", "disk", "machines")
 
@@ -25,11 +25,10 @@ class SimulatedGround:
         self.machines: dict[str, AnyMachine] = {node: Machine(node, registries[node]) for node in plan.nodes}
 
     def carry(self, operation: Operation) -> Op[None]:
-        """The operation runs here."""
         return operation.run()
 
     def copy(self, running: dict[int, Running]) -> SimulatedGround:
-        """An independent ground in the same state, for these copies of its operations."""
+        """Return an independent copy that refers to the copied operations in `running`."""
         other = SimulatedGround.__new__(SimulatedGround)
         other.clock, other.disk = self.clock.copy(running), self.disk.copy()
         other.machines = {node: machine.copy() for node, machine in self.machines.items()}

@@ -1,8 +1,8 @@
-"""A node's own registry: what is in memory, and what a power loss leaves of it.
+"""A simulated node's registry, in memory and on its local disk.
 
-Faults:  power loss (what was not flushed is gone), the loss of the node's disk (all is as at the setup).
-Holds:   the hive on the node's disk is the registry as it stood at the last flush, without volatile keys;
-         it is written `registry_flush` after the first change that is not in it (lazy flush; assumed 5 s).
+Faults:   power loss (unflushed changes are lost); disk loss (the registry reverts to its initial state).
+Holds:    the hive on disk is the registry as of the last flush, without volatile keys. It is written `registry_flush`
+          after the first unflushed change (lazy flush; assumed 5 s).
 """
 
 from __future__ import annotations
@@ -29,7 +29,6 @@ class Machine:
         self.watches: dict[Checkpoint, int] = {}
 
     def copy(self) -> Machine:
-        """The same machine, independent from here on."""
         other = Machine.__new__(Machine)
         other.name, other.setup = self.name, self.setup
         other.registry, other.flushed, other.dirty = self.registry.copy(), self.flushed, self.dirty
@@ -38,7 +37,6 @@ class Machine:
 
     @property
     def on_disk(self) -> KeyTree:
-        """What a power loss would leave of the registry."""
         return self.flushed
 
     def lose_power(self) -> None:
@@ -46,41 +44,38 @@ class Machine:
         self._reload(self.flushed)
 
     def lose_disk(self) -> None:
-        """The disk is replaced, the node set up anew."""
         self.flushed = self.setup
         self._reload(self.setup)
 
     def flush(self) -> None:
-        """The lazy writer comes by."""
         self.flushed = self.registry.root.without_volatile()
         self.dirty = False
 
     @property
     def unflushed(self) -> bool:
-        """Whether the registry holds what its disk does not."""
         return self.registry.root is not self.flushed
 
     def registry_of(self, by: str) -> Registry:
-        """The registry, whoever writes."""
+        """Return the registry, which is the same for all writers."""
         return self.registry
 
     def power_up(self) -> None:
-        """The node's system runs again: nothing to do, what a power loss left is in place."""
+        """Do nothing: `lose_power` has already reloaded the registry."""
 
     def start_service(self) -> None:
-        """The cluster service is a fact of the cluster's state here, and no process."""
+        """Do nothing: the simulated Cluster service exists only in the cluster state."""
 
     def start_process(self, resource: str) -> None:
-        """So are the processes of its resources."""
+        """Do nothing: simulated processes exist only in the cluster state."""
 
     def end_process(self, resource: str) -> None:
-        """The same."""
+        """Do nothing; see `start_process`."""
 
     def hang_process(self, resource: str) -> None:
-        """The same."""
+        """Do nothing; see `start_process`."""
 
     def stop_service(self) -> None:
-        """The cluster service is gone, and its handles with it."""
+        """Close the Cluster service's watches."""
         for watch in self.watches.values():
             self.registry.unwatch(watch)
         self.watches.clear()

@@ -1,4 +1,4 @@
-"""A run in the simulation: the interpreter of effects on the simulated ground."""
+"""Entry points for running a scenario on the simulated backend."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def begun(
     naive: bool = False,
     ledger: Callable[[Begin], Ledger] = Ledger,
 ) -> Run:
-    """A run at its first instant. `naive`: every beat is simulated one by one (`failsim.driver.core.beats`)."""
+    """Return a run at its first instant. `naive` simulates every beat (see `failsim.driver.core.beats`)."""
     return Run(
         scenario,
         seed=seed,
@@ -42,7 +42,7 @@ def begun(
 
 
 class _Same:
-    """This very scenario: two that are equal in all are not looked for."""
+    """A cache key that compares scenarios by identity."""
 
     __slots__ = ("scenario",)
 
@@ -57,7 +57,7 @@ class _Same:
 
 
 def quiet_end(scenario: Scenario, policy: Policy | None = None, until: int | None = None) -> int:
-    """When the run without a seed ends: until then sources that draw are asked for faults of `may:`."""
+    """Return the end time of the unseeded run, which bounds the times drawn for `may:` faults."""
     stated = scenario.until if until is None else until
     return _quiet_end(_Same(scenario), policy) if stated is None else stated
 
@@ -76,7 +76,7 @@ def run(
     source: Source | None = None,
     naive: bool = False,
 ) -> tuple[tuple[AnyEvent, ...], dict[str, int]]:
-    """The history of one run, and the choices in it that were not the first option: enough to repeat it."""
+    """Run a scenario. Return its history and its non-default choices, which are enough to replay it."""
     running = begun(scenario, seed=seed, policy=policy, until=until, source=source, naive=naive)
     return running.finish(), running.world.choices.taken
 
@@ -84,7 +84,7 @@ def run(
 def images_at_end(
     scenario: Scenario, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
 ) -> dict[str, bytes]:
-    """The bytes of each file that the store has on the quorum disk when the run ends."""
+    """Run a scenario and return the final bytes of each file in the quorum disk's store."""
     disks: list[QuorumDisk] = []
 
     def ground(plan: ClusterPlan, registries: dict[str, KeyTree]) -> SimulatedGround:
