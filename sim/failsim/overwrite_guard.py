@@ -64,7 +64,7 @@ def check_output(path: Path) -> None:
 
 
 def _identity(source: Path | IO[Any]) -> Identity | None:
-    """None for what is not a regular file: a terminal or a pipe can be both read and written."""
+    """Return a file's identity, or None if it is not a regular file: a terminal or pipe can be read and written."""
     try:
         status = source.resolve().stat() if isinstance(source, Path) else os.fstat(source.fileno())
     except (OSError, ValueError, RuntimeError, AttributeError):
@@ -73,4 +73,4 @@ def _identity(source: Path | IO[Any]) -> Identity | None:
         return None
     if status.st_ino:
         return status.st_dev, status.st_ino
-    return os.path.normcase(source.resolve()) if isinstance(source, Path) else None  # some shares number no files
+    return os.path.normcase(source.resolve()) if isinstance(source, Path) else None  # some shares have no inode numbers

@@ -1,15 +1,15 @@
-"""pytest: each scenario file is a test, and a test that fails tells who undid the write and what to type instead.
+"""pytest plugin: runs each scenario file as a test. A failure shows what reverted the write and how to fix it.
 
-Collects: YAML files that the ini option `failsim_scenarios` names (globs and folders, from the root directory), also
-          where `testpaths` does not name them; and those given on the command line, alone or by their folder, that
-          start with `scenario:`. A glob or folder in which there is none is an error: nothing would be tested.
-Open:     a scenario that leaves times or faults open is run once, and how many were is said; `--failsim-check` explores
-          every schedule of each, and fails where one breaks an expectation or where not all could be explored.
-Goldens:  a verdict that was committed below `failsim_verdicts` (`reports/verdicts`) must come out again, line by line;
-          `--failsim-update` writes those of the scenarios that pass, to be reviewed as a diff.
-Never:    an import of more than pytest before there is a scenario to run; somebody else's YAML file.
+Collects: YAML files matched by the ini option `failsim_scenarios` (globs and folders, relative to the rootdir), even
+          outside `testpaths`; and files or folders on the command line, if the file starts with `scenario:`. A glob or
+          folder that matches nothing is an error, because nothing would be tested.
+Open:     a scenario with time ranges or optional faults runs once, and the summary counts these. `--failsim-check`
+          explores every schedule, and fails if one breaks an expectation or the search is incomplete.
+Goldens:  a verdict saved under `failsim_verdicts` (`reports/verdicts`) must be reproduced, line by line.
+          `--failsim-update` saves the verdicts of passing scenarios, to be reviewed as a diff.
+Never:    imports more than pytest before there is a scenario to run; collects an unrelated YAML file.
 
-PYTEST_DONT_REWRITE: there is no `assert` here that a test's author would want to see taken apart.
+PYTEST_DONT_REWRITE: this module has no assertions that are useful to a test's author.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from failsim.scenario.model import Scenario
 
 HEAD = 65536
-"""So many bytes of a YAML file are read to see whether it is a scenario."""
+"""The number of bytes read from a YAML file to decide whether it is a scenario."""
 
 ONCE = "failsim ran one schedule"
 """The name under which an item reports that its scenario has other schedules."""
@@ -47,7 +47,6 @@ UPDATED = "failsim golden verdict"
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Two switches and two ini options."""
     group = parser.getgroup("failsim", "failsim: scenarios as tests")
     group.addoption(
         "--failsim-update",
@@ -66,7 +65,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the marker that every scenario has; find out which files were asked for."""
+    """Register the markers and select the scenario files."""
     config.addinivalue_line("markers", "failsim(profile, policy): a failsim scenario, run as a test")
     config.addinivalue_line(
         "markers", "failsim_open: a scenario with time ranges or optional faults; see --failsim-check"
@@ -78,12 +77,12 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_configure_node(node: Any) -> None:
-    """xdist gives its workers what it was told and not whether that came from the command line or from an ini file."""
+    """Pass the command-line paths to an xdist worker, which cannot tell them from ini paths."""
     node.workerinput["failsim_given"] = [str(path) for path in node.config.stash[_CHOSEN].given]
 
 
 class _Chosen:
-    """Which files are scenarios to be run."""
+    """The set of scenario files to run."""
 
     def __init__(self, config: pytest.Config) -> None:
         self._root = config.rootpath
@@ -107,7 +106,7 @@ class _Chosen:
         return any(parent in self.given for parent in path.parents) and _starts_as_scenario(path, whole=True)
 
     def beyond(self, testpaths: Iterable[Path]) -> list[str]:
-        """The named scenarios that pytest would not come to by its `testpaths`."""
+        """Return the configured scenarios that are outside `testpaths`."""
         reached = {path.resolve() for path in testpaths}
         return [str(file) for file in sorted(self._globbed()) if not reached & {file, *file.parents}]
 
@@ -135,7 +134,7 @@ _RUNS = pytest.StashKey["list[Verdict]"]()
 
 
 def _starts_as_scenario(path: Path, *, whole: bool = False) -> bool:
-    """Whether the first words are `scenario:`; `whole`: and a cluster or steps follow, since others use that word."""
+    """Return whether a file starts with `scenario:`. `whole`: also require `cluster:` or `steps:`."""
     try:
         with path.open("rb") as file:
             lines = file.read(HEAD).decode("utf-8-sig", "replace").splitlines()
@@ -151,7 +150,7 @@ def _starts_as_scenario(path: Path, *, whole: bool = False) -> bool:
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
-    """A collector for a scenario's file, None for any other."""
+    """Return a collector for a scenario file, or None for any other file."""
     if file_path.suffix.lower() not in (".yaml", ".yml") or file_path not in parent.config.stash[_CHOSEN]:
         return None
     collector: pytest.Collector = ScenarioFile.from_parent(parent, path=file_path)
@@ -159,7 +158,7 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
 
 
 class ScenarioFile(pytest.File):
-    """A scenario's file: one test, or an error in one line where the file is wrong."""
+    """A scenario file, collected as one test or as a one-line error if it is invalid."""
 
     def collect(self) -> Iterator[pytest.Item]:
         """Load the scenario, for its title and labels."""
@@ -174,9 +173,9 @@ class ScenarioFile(pytest.File):
 
 
 class ScenarioItem(pytest.Item):
-    """One scenario: passes where all expectations hold and the golden verdict, if there is one, comes out again.
+    """A test that passes if all expectations are met and the golden verdict, if any, is reproduced.
 
-    `-k` knows it by its file, its title and the labels of its writes, `-m` by the marker `failsim`.
+    `-k` matches its file, title and write labels; `-m` matches the marker `failsim`.
     """
 
     def __init__(self, *, scenario: Scenario, **kwargs: Any) -> None:
@@ -218,7 +217,7 @@ class ScenarioItem(pytest.Item):
             self._compare(found)
 
     def _explore(self) -> None:
-        """Every schedule. Raises OutcomeError: the shortest that breaks an expectation, or what was not explored."""
+        """Check every schedule. Raises OutcomeError for a counterexample or an incomplete check."""
         from failsim.api import check, replay  # noqa: PLC0415
         from failsim.report.failure_text import story  # noqa: PLC0415
 
@@ -233,7 +232,7 @@ class ScenarioItem(pytest.Item):
 
     @property
     def golden(self) -> Path:
-        """Where the golden verdict is or would be: the scenario's own path, below the folder of verdicts."""
+        """The golden verdict's path, which mirrors the scenario's path under the verdict folder."""
         root = self.config.rootpath
         folder = root / str(self.config.getini("failsim_verdicts"))
         inside = self.path.relative_to(root) if self.path.is_relative_to(root) else Path(self.path.name)
@@ -267,10 +266,10 @@ class ScenarioItem(pytest.Item):
         raise OutcomeError(headline, [headline, "", *difference])
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
-        """The story in place of a traceback; of any other exception the traceback, since that is our mistake."""
+        """Show an OutcomeError's explanation. Any other exception is a bug, and keeps its traceback."""
         if not isinstance(excinfo.value, OutcomeError):
             return super().repr_failure(excinfo, style)
-        # pytest's own classes for what a failure looks like: these, xdist carries from its workers whole.
+        # Use pytest's own classes, which xdist can serialize from its workers.
         from _pytest._code import code  # noqa: PLC0415
 
         entry = code.ReprEntryNative([f"{line}\n" for line in excinfo.value.story])
@@ -285,7 +284,7 @@ class ScenarioItem(pytest.Item):
 
 
 class OutcomeError(Exception):
-    """A scenario did not come out as expected: in one line, and as a story in several."""
+    """An unexpected scenario result, with a one-line headline and a longer explanation."""
 
     def __init__(self, headline: str, story: Iterable[str]) -> None:
         super().__init__(headline)
@@ -294,13 +293,13 @@ class OutcomeError(Exception):
 
 
 def _readable(title: str) -> str:
-    """The title as a test's name: in one line, without what pytest reads as the end of a file's name."""
+    """Convert a title to a test name: one line, without pytest's `::` separator."""
     shown = "".join(char if char.isprintable() else " " for char in title)
     return " ".join(shown.split()).replace("::", ":")
 
 
 def _near(path: Path) -> str:
-    """The path as people type it: from where they are, if it is below."""
+    """Return the path relative to the working directory, if it is inside it."""
     here = Path.cwd()
     return (path.relative_to(here) if path.is_relative_to(here) else path).as_posix()
 
@@ -313,7 +312,7 @@ def _read(path: Path) -> str | None:
 
 
 def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> None:
-    """How many scenarios have more schedules than the one that was run, and which golden verdicts were written."""
+    """Report scenarios with unchecked schedules, notes, and the golden verdicts that were written."""
     reports = [report for how in ("passed", "failed") for report in terminalreporter.stats.get(how, [])]
     once = sum(name == ONCE for report in reports for name, _ in getattr(report, "user_properties", ()))
     if once:
@@ -380,7 +379,7 @@ def failsim(request: pytest.FixtureRequest) -> Failsim:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """What became of the writes of a test's runs, below the traceback of the test."""
+    """Append the verdicts of a failed test's runs to its report."""
     report = yield
     if report.failed and report.when == "call" and _RUNS in item.stash:
         from failsim.report.failure_text import golden  # noqa: PLC0415

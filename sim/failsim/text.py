@@ -1,13 +1,11 @@
-r"""Text files as people and Windows save them: one door for their encodings.
+"""Encoding detection and decoding for `.reg` files, scripts and runbooks.
 
-`read_text(data)` takes the bytes of a `.reg` file, a script or a runbook and answers with its text and how it was read:
-with a byte order mark as that says; without one UTF-16 where every other byte is null, UTF-8 where the bytes are that,
-else a Windows code page (ANSI). Nothing in a file says which: it is 1252 unless the caller names another, and
-`Text.assumed` tells that somebody should hear of it.
+`read_text` tries a byte order mark, then UTF-16 (every other byte is null), then UTF-8, then an ANSI code page. A file
+does not name its code page, so the default is 1252, and `DecodedText.assumed` tells the caller to warn the user.
 
-Beware:   cmd.exe reads scripts in the console's code page (`batch_text`), not in the one that Notepad wrote; regedit
-          and reg.exe refuse UTF-16 without a mark. What a program makes of a text is the caller's business.
-Ctrl-Z:   at the end of a file, where DOS's `copy` and old editors leave it, is no part of the text.
+Beware:   cmd.exe reads scripts in the console's code page (`batch_text`), not Notepad's; regedit and reg.exe reject
+          UTF-16 without a byte order mark. Such program-specific behavior is left to the caller.
+Ctrl-Z:   a trailing one, as left by DOS's `copy` and old editors, is removed.
 Errors:   `TextError`, with line and column from 1.
 """
 
@@ -31,11 +29,11 @@ _BEYOND_ASCII = re.compile(rb"[\x80-\xff]")
 _LINE_END = re.compile(r"\r\n|\n|\r")
 _HEAD = 4096
 _OF_TWO_BYTES = (932, 936, 949, 950, 1361, UTF_8)
-"""Code pages with letters of more than one byte."""
+"""Multibyte code pages."""
 
 
 class Text(msgspec.Struct, frozen=True):
-    """A file's text, without its mark. `encoding`: a codec's name; `marked`: whether a byte order mark said it."""
+    """A file's text without its byte order mark. `encoding`: a codec name. `marked`: it had a byte order mark."""
 
     text: str
     encoding: str
@@ -43,12 +41,12 @@ class Text(msgspec.Struct, frozen=True):
 
     @property
     def assumed(self) -> bool:
-        """Whether letters were read by a code page that nothing in the file names."""
+        """Whether the encoding is a guessed ANSI code page."""
         return self.encoding.startswith("cp")
 
 
 class TextError(ValueError):
-    """Bytes that are no text: where, what is wrong, what would be right."""
+    """A decoding error, with its position and a message for the user."""
 
     def __init__(self, line: int, column: int, problem: str) -> None:
         super().__init__(line, column, problem)
@@ -61,7 +59,7 @@ class TextError(ValueError):
 
 
 def read_text(data: bytes, code_page: int = WESTERN) -> Text:
-    """The text of a file in any of the encodings that Windows' programs write. Raises TextError."""
+    """Detect a file's encoding and decode it. Raises TextError."""
     for mark, encoding in _MARKS.items():
         if data.startswith(mark):
             return Text(_ended(_strict(data[len(mark) :], encoding)), encoding, marked=True)
@@ -78,7 +76,7 @@ def read_text(data: bytes, code_page: int = WESTERN) -> Text:
 
 
 def ansi(data: bytes, code_page: int = WESTERN) -> str:
-    """Bytes in a Windows code page; a byte that it leaves undefined is the control character of that number."""
+    """Decode a Windows code page. An undefined byte becomes the control character with that number."""
     table = _table(code_page)
     if table is not None:
         return codecs.charmap_decode(data, "strict", table)[0]
@@ -86,7 +84,7 @@ def ansi(data: bytes, code_page: int = WESTERN) -> str:
 
 
 def bytes_in(text: str, encoding: str) -> bytes:
-    """A text in the encoding of a `Text`: the reverse of reading it. Raises UnicodeEncodeError."""
+    """Encode a text in a `DecodedText.encoding`, reversing `read_text`. Raises UnicodeEncodeError."""
     table = _table(int(encoding[2:])) if encoding.startswith("cp") else None
     if table is not None:
         return codecs.charmap_encode(text, "strict", codecs.charmap_build(table))[0]
@@ -94,7 +92,7 @@ def bytes_in(text: str, encoding: str) -> bytes:
 
 
 def is_code_page(number: int) -> bool:
-    """Whether texts in it can be read."""
+    """Return whether Python has a codec for this code page."""
     try:
         return codecs.lookup(f"cp{number}") is not None
     except LookupError:
@@ -103,14 +101,14 @@ def is_code_page(number: int) -> bool:
 
 @lru_cache(maxsize=8)
 def _table(code_page: int) -> str | None:
-    """The character of each byte; None for a code page that has letters of two bytes."""
+    """Return the decoding table of a single-byte code page; None for a multibyte one."""
     if code_page in _OF_TWO_BYTES:
         return None
     return "".join(bytes((byte,)).decode(f"cp{code_page}", "ignore") or chr(byte) for byte in range(256))
 
 
 def _unmarked(head: bytes) -> str | None:
-    """The UTF-16 that a file without a mark is in, by where its nulls stand; a few of them are no sign of it."""
+    """Detect UTF-16 and its byte order from the positions of null bytes; None if there are only a few."""
     first, second = head[0::2].count(0), head[1::2].count(0)
     if 8 * (first + second) <= len(head):
         return None

@@ -1,8 +1,7 @@
-"""The command line, a thin layer: a file for each subject, imported when one of its commands is called.
+"""The command-line interface. Each command's module is imported only when the command is called.
 
-Exit status: 0 all expectations hold, 1 one fails (or two files differ), 2 the input or the call is wrong (one line on
-standard error), 3 not decided (a check that is not complete, a replay that diverged), 130 interrupted. Standard output
-carries results only.
+Exit codes: 0 pass, 1 an expectation fails (or two files differ), 2 invalid input or usage (one line on standard
+error), 3 inconclusive (an incomplete check, a diverged replay), 130 interrupted. Standard output carries results only.
 """
 
 from __future__ import annotations
@@ -74,7 +73,7 @@ Exit codes:
 
 
 def _imported(name: str) -> ModuleType:
-    """A command's module. What it imports stays until the end, so no garbage is looked for in it, now or later."""
+    """Import a command's module and exempt it from garbage collection, because it lives until exit."""
     if name in sys.modules or not gc.isenabled():
         return import_module(name)
     gc.disable()
@@ -86,7 +85,7 @@ def _imported(name: str) -> ModuleType:
 
 
 class _Commands(UserDict[str, click.Command]):
-    """The commands by name, each as it is listed; one that is looked up is imported."""
+    """A mapping of commands by name that imports each on lookup."""
 
     def __getitem__(self, name: str) -> click.Command:
         home, _ = COMMANDS[name]
@@ -121,7 +120,7 @@ class _Failsim(Ending):
 
 
 def _suggestion(name: str) -> str:
-    """What to type instead of an unknown command, starting with `; `; empty if nothing is close."""
+    """Return a hint for an unknown command, starting with `; `; empty if nothing is close."""
     from difflib import get_close_matches  # noqa: PLC0415 - --help must start quickly
 
     from failsim.scenario.misplaced import next_step  # noqa: PLC0415

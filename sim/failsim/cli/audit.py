@@ -1,4 +1,4 @@
-"""`failsim audit`, `failsim collector`: what a real cluster looks like, and what its next failover would undo."""
+"""`failsim collector` and `failsim audit`: collect a real cluster's data and find what a failover would revert."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def collector(out: str | None) -> None:
     to 'failsim runbook --cluster'.
     """
     script = files("failsim").joinpath("data", "collector.ps1").read_text(encoding="ascii")
-    data = "\r\n".join(script.splitlines()).encode() + b"\r\n"  # whoever wants to read it first opens it in Notepad
+    data = "\r\n".join(script.splitlines()).encode() + b"\r\n"  # CRLF, for review in Notepad
     if out is None:
         click.echo(data, nl=False)
         sys.stdout.flush()

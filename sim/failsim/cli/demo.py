@@ -40,7 +40,7 @@ def demo(page: str, scenario: str | None, pause: bool) -> int:
     def side_by_side(verdicts: Mapping[str, Verdict]) -> str:
         try:
             return f"To step through both runs, open this page in a browser: {write(comparison(verdicts), page)}"
-        except OSError as error:  # the story is told all the same
+        except OSError as error:  # the demo continues without the page
             return f"Could not write the web page {page}: {error.strerror}. Use --page to choose another path."
 
     wait = partial(click.pause, "Press any key to see the fix...") if pause else None

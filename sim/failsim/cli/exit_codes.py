@@ -1,4 +1,4 @@
-"""How a call ends: its status, and one line on standard error where something is wrong; never a traceback."""
+"""Exit codes and error handling for the CLI: an error is one line on standard error, never a traceback."""
 
 from __future__ import annotations
 
@@ -19,17 +19,17 @@ if TYPE_CHECKING:
     from failsim.judge.verdict import Verdict
 
 INTERRUPTED = "failsim: interrupted: there is no result; run the command again to start over"
-"""What is said of a command that has nothing of its own to say."""
+"""The default message for Ctrl-C."""
 
 
 NO_MEMORY = "failsim: out of memory; use a smaller input, or a computer with more memory"
 
 PIPE_CLOSED = 128 + 13
-"""What a shell says of a program that SIGPIPE ended: neither that expectations hold nor that one fails."""
+"""The shell's exit code for SIGPIPE, which means neither pass nor fail."""
 
 
 class Ending(click.Group):
-    """A wrong call is one line and status 2, like every other wrong input."""
+    """A command group that reports usage errors like other invalid input: one line and exit code 2."""
 
     def main(self, args: Sequence[str] | None = None, *rest: Any, **kwargs: Any) -> NoReturn:
         kwargs["standalone_mode"] = False
@@ -38,7 +38,7 @@ class Ending(click.Group):
         given[:end] = ["--help" if word in ("/?", "-?") else word for word in given[:end]]
         if args is None:  # click reads sys.argv itself, and expands its wildcards on Windows
             sys.argv[1:] = given
-        for name in ("stdout", "stderr"):  # closed by whoever started us: there is nobody to tell anything
+        for name in ("stdout", "stderr"):  # None if the parent process closed the stream
             if getattr(sys, name) is None:
                 setattr(sys, name, open(os.devnull, "w", encoding="utf-8"))  # noqa: SIM115 - as long as the process
         try:
@@ -107,13 +107,13 @@ def _ending_at_closed_pipe() -> Iterator[None]:
 
 
 def _write_nowhere() -> None:
-    """Let what is left in standard output's buffer vanish, since it is flushed once more at exit."""
+    """Redirect standard output to the null device, because its buffer is flushed again at exit."""
     os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
 
 
 @contextmanager
 def ending_with(line: str | Callable[[], str]) -> Iterator[None]:
-    """What Ctrl-C may interrupt, and the line that then says what is complete and what to do."""
+    """On Ctrl-C in the block, print this message and exit with code 130."""
     try:
         yield
     except KeyboardInterrupt:
@@ -126,23 +126,20 @@ def _interrupted(line: str) -> NoReturn:
 
 
 def fail(line: str) -> NoReturn:
-    """One line on standard error, status 2."""
+    """Print one line to standard error and exit with code 2."""
     note(line)
     sys.exit(2)
 
 
 def note(line: str) -> None:
-    """One line on standard error."""
+    """Print one line to standard error."""
     text = " ".join(line.split())
     encoding = sys.stderr.encoding or "ascii"
     print(text.encode(encoding, "replace").decode(encoding), file=sys.stderr)
 
 
 def status(verdicts: Sequence[Verdict]) -> int:
-    """0, or 1 where an expectation fails.
-
-    3 where a run left the choices that it was to take, which is said, or did not run all that it was to.
-    """
+    """Return 3 if a replay diverged, and report it; otherwise the exit code for the verdicts."""
     for verdict in verdicts:
         if verdict.diverged is not None:
             note(f"{verdict.file or verdict.begin.scenario}: the replay diverged: {verdict.diverged}")
@@ -152,5 +149,5 @@ def status(verdicts: Sequence[Verdict]) -> int:
 
 
 def status_of(*passed: bool | None) -> int:
-    """1 where anything has failed, else 3 where anything is not decided, else 0."""
+    """Return 1 if anything failed, else 3 if anything is inconclusive, else 0."""
     return exit_code(*passed)

@@ -263,9 +263,9 @@ def search_all(
     reductions: frozenset[Reduction] = USUAL,
     since: float | None = None,
 ) -> Check:
-    """Every schedule, for no longer than so many microseconds; what was found so far is told meanwhile.
+    """Check every schedule for at most `within` microseconds of real time, showing progress.
 
-    `since`: when that time began, for a search that is one of several; by default now.
+    `since`: the start of that time limit, if several searches share it; by default now.
     """
     begun = time.monotonic() if since is None else since
     with searching() as (told, draw):
@@ -288,7 +288,7 @@ def search_all(
 
 
 def interrupted(name: str, found: Check | LossMap) -> int:
-    """Say what is complete of what Ctrl-C ended; the status of the call."""
+    """Report how far an interrupted check got, and return exit code 130."""
     note(f"{name}: interrupted after {counted(found.schedules, 'timing')}; the check is incomplete")
     return 130
 
@@ -331,7 +331,7 @@ def _show(scenario: Scenario, result: Check | None, drawing: LossMap | None, *, 
 def _write_page(
     name: str, document: Mapping[str, Any], scenario: Scenario, loss_map: Mapping[str, Any] | None = None
 ) -> None:
-    """The web page of a sweep or a check, from its JSON document, with the run that each outcome names."""
+    """Write the web page for a sweep or check from its JSON document, with a replayed run for each outcome."""
     shares = [*document["writes"].values(), {"anomalies": document["anomalies"]}]
     outcomes = [
         outcome

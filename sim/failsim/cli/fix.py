@@ -1,4 +1,4 @@
-"""`failsim runbook --fix`: the corrected text, or one whose first line says that it is none."""
+"""`failsim runbook --fix`: prints the corrected text, with a warning on its first line if the fix is incomplete."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ from failsim.text import WESTERN
 
 _SIGNS = {"cmd": "@rem", "powershell": "#", "prose": "//"}
 _MARKED = re.compile(r"\A(?:@rem|#|//) NOT (?:CORRECTED|VERIFIED|DECIDED|PROVED)\b.*\n")
-"""The first line of a text that is no correction."""
+"""The warning line that an earlier incomplete fix added."""
 _SIGNED = re.compile(r"^# SIG # Begin signature block", re.MULTILINE)
 
 
@@ -96,7 +96,7 @@ def fix(
         note(line)
     keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values()) if result.text != given else ()
     for other in dict.fromkeys(of_another_cluster(verdict.begin, key) for key in keys):
-        if other is not None:  # to protect it here may be worse than to lose it
+        if other is not None:  # making this change survive may be worse than losing it
             note(f"{file}: {other}")
     note(f"{WORDS[passed]}: {'with the fix, ' * (result.text != given)}{summary}")
     return status_of(passed)
@@ -155,7 +155,7 @@ def _summary(result: Correction, saved: Saved, made: str) -> Iterator[str]:
 
 
 def _left(verdict: Verdict) -> str:
-    """What a text that has been corrected as far as possible still loses, or nobody knows; empty: nothing."""
+    """Return the warning for a corrected text that still fails or is inconclusive; empty if it passes."""
     if verdict.passed:
         return ""
     ignored = (WARNING, NOT_REACHED) if verdict.passed is None else (WARNING, NOT_REACHED, NOT_RUN)

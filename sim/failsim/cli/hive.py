@@ -1,4 +1,4 @@
-"""`failsim hive`: registries as files."""
+"""`failsim hive`: show, compare and convert hives and .reg files."""
 
 from __future__ import annotations
 

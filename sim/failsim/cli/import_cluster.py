@@ -1,4 +1,4 @@
-"""`failsim import`: a scenario of a real cluster, for `--cluster` too."""
+"""`failsim import`: converts collected cluster data to a scenario. Also loads `--cluster`."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from failsim.syntax.yaml_document import ScenarioError, one_line
 
 
 def load_cluster(name: str, profile: str | None = None) -> Scenario:
-    """The scenario that `--cluster` names: a file of ours, or a real cluster as it was collected."""
+    """Load the argument of `--cluster`: a scenario file or collected cluster data."""
     if not is_collected(Path(name)):
         return options.load(name, profile)
     try:
@@ -67,7 +67,7 @@ def import_(cluster: str, out: str) -> None:
             fail(f"{each}: already exists; choose another name for --out")
     try:
         found = imported(read_cluster(cluster), folder.name)
-        with TemporaryDirectory(prefix="failsim-") as trial:  # what cannot be loaded is not written
+        with TemporaryDirectory(prefix="failsim-") as trial:  # write the scenario only if it loads
             write_imported(found, Path(trial, path.name))
             load(Path(trial, path.name))
         write_imported(found, path)

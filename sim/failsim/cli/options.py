@@ -1,4 +1,4 @@
-"""What commands have in common in a call: options, and the scenario that is named, with its errors."""
+"""Options and scenario loading shared by the commands."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ def examples(*calls: tuple[str, str]) -> str:
 
 
 def load(name: str, profile: str | None = None) -> Scenario:
-    """The scenario in a file, under another profile where one is named."""
+    """Load a scenario, optionally with another profile. Exit with code 2 if it is invalid."""
     try:
         scenario = load_file(name)
     except ScenarioError as error:
@@ -92,7 +92,7 @@ def load(name: str, profile: str | None = None) -> Scenario:
 
 @contextmanager
 def runs_of(scenario: Scenario) -> Iterator[None]:
-    """Runs of a scenario; one that fails ends the call, with the name of the scenario."""
+    """Turn a RunError in the block into an error message with the scenario's name, and exit."""
     try:
         yield
     except RunError as error:

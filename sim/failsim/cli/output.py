@@ -1,4 +1,4 @@
-"""What commands put out: on standard output, and into files."""
+"""Helpers that write command output to standard output and to files."""
 
 from __future__ import annotations
 
@@ -27,13 +27,12 @@ FORMS = tuple(each.value for each in folder.Form)
 
 
 def print_json(documents: Sequence[Mapping[str, Any]]) -> None:
-    """One document as it is, several as a list."""
+    """Print one document as an object, or several as a list."""
     document = documents[0] if len(documents) == 1 else documents
     click.echo(json.dumps(document, indent=2))
 
 
 def print_verdict(verdict: Verdict, *, verbose: bool = False) -> None:
-    """All that is to be said of one run."""
     show(verdict, console(), verbose=verbose)
 
 
@@ -62,7 +61,7 @@ def as_checked(check: Check) -> Checked:
 
 
 def ask(verdict: Verdict) -> bool:
-    """Put the question what becomes of the change; whether somebody is there who wants the answer."""
+    """Print the quiz question. In a terminal, wait for Enter and return True; otherwise return False."""
     exercise.ask(verdict, console())
     if not (sys.stdin and sys.stdin.isatty() and sys.stdout.isatty()):
         return False
@@ -71,7 +70,7 @@ def ask(verdict: Verdict) -> bool:
 
 
 def write_reports(name: str, verdicts: Sequence[Verdict], asked: Sequence[str]) -> list[Path]:
-    """Write the reports asked for; of all (where none is named) those that can be made, and say what is missing."""
+    """Write the requested reports. By default, write all that are available and report those skipped."""
     forms = {folder.Form(each) for each in asked or folder.ALL}
     if folder.Form.FIGURE in forms and not folder.can_draw():
         if asked:
@@ -88,25 +87,25 @@ def write_reports(name: str, verdicts: Sequence[Verdict], asked: Sequence[str]) 
 
 
 def write_history(name: str, verdict: Verdict) -> None:
-    """The history that a verdict judges, an event a line."""
+    """Write a verdict's history as JSON Lines."""
     write(name, to_lines(verdict.history))
 
 
 def write(name: str, data: bytes) -> None:
-    """A file, whole or not at all, and that it is there."""
+    """Write a file atomically and report it."""
     with writing(name) as file:
         file.write(data)
     say_written(name)
 
 
 def say_written(name: str) -> None:
-    """Where something was put, on standard error: what reads standard output gets the result and nothing else."""
+    """Report a written file on standard error, so that standard output has only the result."""
     note(f"Wrote {name}")
 
 
 @contextmanager
 def writing(name: str) -> Iterator[BinaryIO]:
-    """Write a file whole or not at all; what is no ordinary file (a pipe, a device) is written to, not replaced."""
+    """Open a file for atomic replacement. A pipe or device is written directly."""
     path = Path(name)
     check_output(path)
     try:
@@ -114,7 +113,7 @@ def writing(name: str) -> Iterator[BinaryIO]:
             with path.open("wb") as file:
                 yield file
             return
-        target = path.resolve()  # where a link leads: it stays one
+        target = path.resolve()  # replace a link's target, not the link
         aside = target.with_name(f"{target.name}.{os.getpid()}.part")
         try:
             with aside.open("xb") as file:

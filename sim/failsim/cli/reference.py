@@ -1,4 +1,4 @@
-"""`failsim fidelity`, `profile` and `schema`: what failsim knows, without a run."""
+"""`failsim fidelity`, `profile` and `schema`: commands that print reference information."""
 
 from __future__ import annotations
 

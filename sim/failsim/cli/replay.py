@@ -1,4 +1,4 @@
-"""`failsim replay`: a run that was found, again."""
+"""`failsim replay`: repeats or shrinks a run from its replay token."""
 
 from __future__ import annotations
 

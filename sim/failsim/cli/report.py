@@ -1,4 +1,4 @@
-"""`failsim report` and `failsim compare`: runs as files for others."""
+"""`failsim report` and `failsim compare`: write runs as report files."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ def report(
         paths = write_reports(folder, verdicts, forms)
     for path in paths:
         click.echo(path)
-    for verdict in verdicts:  # a service's log shows this and not the files
+    for verdict in verdicts:  # a CI log shows these lines but not the files
         for failure in verdict.failures:
             note(f"{verdict.file}: {failure}")
     return status(verdicts)

@@ -1,4 +1,4 @@
-"""`failsim run`: scenarios once each, and what else one run can leave behind."""
+"""`failsim run`: runs each scenario once, and optionally writes its history, disk images and reports."""
 
 from __future__ import annotations
 
@@ -29,7 +29,6 @@ from failsim.report.terminal import console
 from failsim.scenario.model import Scenario
 
 ONE = "the run is incomplete and nothing was saved; use --until TIME for a shorter run"
-"""What is said of a run that was interrupted."""
 
 
 @click.command(
@@ -152,7 +151,7 @@ def _stream(
     with runs_of(scenario):
         events = api.stream(scenario, seed=seed, policy=policy, until=until, naive=naive)
     with ending_with(f"{scenario.file}: interrupted: {ONE}"), writing(name) as file:
-        for count, event in enumerate(events, 1):  # noqa: B007 - how many there were is asked afterwards
+        for count, event in enumerate(events, 1):  # noqa: B007 - count is used after the loop
             line = to_lines((event,))
             digest.update(line)
             file.write(line)

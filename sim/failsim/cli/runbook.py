@@ -1,4 +1,4 @@
-"""`failsim runbook`: a change procedure as a text, typed on the cluster of a scenario."""
+"""`failsim runbook`: checks a script, command list or ticket against a simulated cluster."""
 
 from __future__ import annotations
 
@@ -373,7 +373,7 @@ def recommendation(fixed: Correction) -> str:
 
 @contextmanager
 def _wrong_input(cluster: Scenario) -> Iterator[None]:
-    """End the call with one line where the procedure or an input cannot be used."""
+    """Exit with a one-line error if the procedure or an input is invalid."""
     try:
         with runs_of(cluster):
             yield
@@ -389,7 +389,7 @@ def _conditions_as_json(conditions: Sequence[OwnerCondition]) -> dict[str, Any]:
 
 def _print_findings(found: list[Finding], noted: list[Finding], file: str, talk: Talk, form: str) -> None:
     for line in (*talk_as_lines(talk, file), *as_lines(noted if form == "lines" else (), file)):
-        note(line)  # no finding: a CI may fail on any
+        note(line)  # to standard error: these are not findings, and CI may fail on any finding
     for line in as_lines(found, file) if form == "lines" else [json.dumps(as_sarif(found, file, noted), indent=2)]:
         click.echo(line)
 
@@ -402,7 +402,7 @@ def _shortest(result: Check) -> Iterator[Verdict]:
 
 
 def _rests_on(cluster: Scenario, pace: str, result: Check | None, meanwhile: dict[str, Check]) -> Iterator[str]:
-    """What was assumed, and what was explored."""
+    """Yield the report's sentences on what was assumed and what was explored."""
     yield f"The cluster and its registry values start as described in the cluster file ({cluster.title})."
     yield f"The time between lines is {pace}." if pace else "The script runs without pauses."
     yield "After the last line, the owner node loses power. This failover gives the cluster no chance to save changes."

@@ -1,11 +1,11 @@
-r"""A runbook: a text of commands as an engineer types them, and the scenario that it comes to on a cluster.
+r"""Converts a list of plain commands (a runbook) to a scenario, line by line.
 
-Where:    on `on`, or where the text says: `Enter-PSSession NODE2` ... `exit`, `Invoke-Command NODE1,NODE2 { ... }`,
-          `psexec \\NODE2 ...`, `winrs -r:NODE2 ...`, behind the prompt `[NODE2]: PS C:\>`.
-When:     a pace after the line before has completed, and what `timeout`, `Start-Sleep` and `ping -n` wait besides.
-Ignored:  what only prints; where there are prompts, a line without one that begins with no command: it is output.
-Errors:   `ScenarioError`, with the runbook's own line and column. What sets, decides or repeats makes a text a script
-          (`failsim.procedure.load`), and is an error here.
+Where:    on node `on`, unless the text names one: `Enter-PSSession NODE2` ... `exit`, `psexec \\NODE2 ...`,
+          `Invoke-Command NODE1,NODE2 { ... }`, `winrs -r:NODE2 ...`, or the prompt `[NODE2]: PS C:\>`.
+When:     one `pace` after the previous line completes, plus any `timeout`, `Start-Sleep` or `ping -n` delay.
+Ignored:  commands that only print; in a transcript, lines with neither a prompt nor a command, which are output.
+Errors:   `ScenarioError`, with the runbook's line and column. Assignments and control flow are errors here: they make
+          the text a script (`failsim.procedure.load`).
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ _COMMENT = {"cmd": "rem failsim: harmless\n", "powershell": "# failsim: harmless
 
 
 def parse_pace(text: str) -> Span:
-    """The time from line to line, `30s`, or any within `5s-10min`, in microseconds. Raises ValueError."""
+    """Parse the delay between lines, `30s` or a range such as `5s-10min`, into microseconds. Raises ValueError."""
     low, dash, high = text.partition("-")
     if not dash:
         return parse_time(low)
@@ -72,7 +72,7 @@ def parse_pace(text: str) -> Span:
 
 
 class Line(NamedTuple):
-    """A command of the runbook: `after` at least and at most so many microseconds, typed on `node`.
+    """A runbook command that runs on `node`. `after`: the minimum and maximum delay before it, in microseconds.
 
     `script`: the keys of a `script:` step, for a line that a shell must run because it uses one of the user's inputs.
     """
@@ -85,12 +85,12 @@ class Line(NamedTuple):
 
 
 class Runbook:
-    """What a text has typed on a cluster; the steps and expectations of that cluster's scenario are not taken."""
+    """A list of commands to run on a cluster. The steps and expectations in the cluster file are ignored."""
 
     def __init__(
         self, data: bytes | str, file: str, cluster: Scenario, *, on: str | None, pace: Span, inputs: Inputs = NO_INPUTS
     ) -> None:
-        """`file`: how errors call the text; the files that it names stand beside it. Raises ScenarioError."""
+        """`file`: the name for errors; referenced files are looked up in its folder. Raises ScenarioError."""
         self.cluster = cluster
         self.lines: list[Line] = []
         self._source = Beside(file, Path(file).parent)
@@ -116,7 +116,7 @@ class Runbook:
             )
 
     def scenario(self, *, failing: str | None = None) -> Scenario:
-        """The scenario. `failing`: the node that loses power afterwards."""
+        """Build the scenario. `failing`: the node that loses power afterward."""
         items = [_step(line, first=not number) for number, line in enumerate(self.lines)]
         try:
             steps = Steps(self._source, self.cluster.cluster).steps(Item(items, 1, 1), None)
@@ -150,7 +150,7 @@ class Runbook:
         return ""
 
     def _read(self, line: Typed, nodes: tuple[str | None, ...], *, powershell: bool = False) -> None:
-        """Take a line, typed on these nodes: it leads to another node or back, or is a step or several."""
+        """Process a line run on these nodes: enter or leave a remote session, or add steps."""
         if not line.value or REMARK.match(line.value) or line.value.startswith(":"):
             self._marked = line.line if _MARKED.search(line.value) else self._marked
             return
@@ -198,16 +198,16 @@ class Runbook:
         return {"shell": shell, "script": above + text, "line": line.line - bool(above), **as_keys(self._inputs)}
 
     def _take(self, line: Typed, piece: Piece, found: Sequence[Piece], nodes: tuple[str | None, ...]) -> None:
-        """Take one command of a line, as a step on its node."""
+        """Add one command of a line as a step on its node."""
         command = line.cut(piece.offset, piece.offset + len(piece.text))
-        if command.value != piece.text.strip():  # in other words
+        if command.value != piece.text.strip():  # lowering reworded the command
             command = Typed(piece.text, [(0, *line.place(piece.offset))])
         beside = [each for each in found if each.node == piece.node and line.place(each.offset)[0] == command.line]
         number = next(at for at, each in enumerate(beside, 1) if each is piece)
         of_several = f", command {number}" if len(beside) > 1 else ""
         on = (piece.node,) if piece.node is not None else nodes
         if tool_of(command) == "net" and on == (None,):
-            # Who stops the cluster service of the node before her starts it there, not where a service is up.
+            # `net` runs on the first node, not on any node that is up, so a stop and a start hit the same one.
             on = self.cluster.cluster.nodes[:1]
         apart = len({each.node for each in found}) > 1
         for node in on:
@@ -216,13 +216,13 @@ class Runbook:
             self._passed = (0, 0)
 
     def _pass(self, command: Typed, low: int, high: int) -> None:
-        """Let so much time pass before what follows. Raises ScenarioError."""
+        """Add a delay before the next step. Raises ScenarioError."""
         self._passed = self._passed[0] + low, self._passed[1] + high
         if self._passed[1] + self._pace[1] > LONGEST:
             raise self._source.fail(command, "the delays add up to more than 100 years; shorten them")
 
     def _named(self, line: Typed, start: int, end: int) -> tuple[str, ...]:
-        """The nodes that are named there, between commas. Raises ScenarioError."""
+        """Parse the comma-separated node names in a slice of the line. Raises ScenarioError."""
         found = []
         for name in line.value[start:end].split(","):
             found.append(self._source.known(line.cut(start, start + len(name)), self.cluster.cluster.nodes, "node"))
@@ -231,7 +231,7 @@ class Runbook:
 
 
 def _step(line: Line, *, first: bool) -> Item:
-    """The step of a scenario that types a line."""
+    """Return the scenario step for a line."""
     on = {} if line.node is None else {"on": line.node}
     does = line.script or {"do": "", "as": line.label, "line": line.command.line}
     step = item_of({**_when(line.after, first=first), **on, **does})
@@ -244,7 +244,7 @@ def _step(line: Line, *, first: bool) -> Item:
 
 
 def _when(after: tuple[int, int], *, first: bool) -> dict[str, Any]:
-    """When a step comes: so long after the one before; the first counts from the beginning."""
+    """Return a step's `at:` key: relative to the previous step, or to the start for the first."""
     if after == (0, 0) and not first:
         return {}
     low, high = (("" if first else "+") + format_time(time) for time in after)

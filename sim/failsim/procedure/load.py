@@ -1,4 +1,4 @@
-"""A runbook that is a script: its shell runs it, and what it types depends on what it finds on the cluster.
+"""Procedure loader: reads a text as a list of commands, or as a script or ticket that needs an interpreter.
 
 Errors:   `ScenarioError`, with the script's own line and column.
 """
@@ -27,7 +27,7 @@ from failsim.syntax.yaml_document import ScenarioError
 __all__ = ["AFTERWARDS", "Scripted", "is_script", "is_transcript", "procedure", "taken_for_talk"]
 
 AFTERWARDS = 30_000_000
-"""How long after the script the node that hosts what it changed loses power, where no pace is given."""
+"""The delay between typed lines, and before the owner node loses power, if no pace is given."""
 
 
 _HEAD = re.compile(r"(?:\s|<#(?s:.*?)#>|@echo off|(?:#|::|@?rem\b).*)*+", re.IGNORECASE)
@@ -39,7 +39,7 @@ _RUN_ON = re.compile(
 
 
 def _meant_for(text: str, nodes: tuple[str, ...]) -> str:
-    """The node that the remarks above a script name, `# Run this on DB2`, or else the first."""
+    """Return the node that the script's header comment names (`# Run this on DB2`), or else the first node."""
     head = _HEAD.match(text)
     said = None if head is None else _RUN_ON.search(head[0])
     return (None if said is None else find(said[1], nodes)) or nodes[0]
@@ -48,10 +48,7 @@ def _meant_for(text: str, nodes: tuple[str, ...]) -> str:
 def procedure(
     data: bytes | str, file: str, cluster: Scenario, *, on: str | None, pace: Span | None, inputs: Inputs = NO_INPUTS
 ) -> Runbook | Scripted:
-    """What a text does on a cluster: line by line, or in the shell that it needs.
-
-    Raises ScenarioError, and InputError for inputs that such a text cannot take.
-    """
+    """Load a procedure. Raises ScenarioError, or InputError for inputs that this kind of text cannot take."""
     text, first = text_of(data, file, cluster.code_page), cluster.cluster.nodes[0]
     if not text.strip():
         raise ScenarioError(
@@ -80,7 +77,7 @@ def procedure(
 
 
 def taken_for_talk(scenario: Scenario) -> dict[int, str]:
-    """The sentences of a procedure that are taken to change nothing, by their lines."""
+    """Return the sentences that were ignored as commentary, by line number."""
     script = scenario.steps[0].act
     if not isinstance(script, Script) or script.shell != "prose":
         return {}
@@ -90,7 +87,7 @@ def taken_for_talk(scenario: Scenario) -> dict[int, str]:
 
 
 class Scripted:
-    """What a script does on a cluster; the steps and expectations of that cluster's scenario are not taken."""
+    """A script to run on a cluster. The steps and expectations in the cluster file are ignored."""
 
     def __init__(
         self,
@@ -103,7 +100,7 @@ class Scripted:
         pace: Span | None,
         inputs: Inputs = NO_INPUTS,
     ) -> None:
-        """`file`: how errors call the text; the files that it names stand beside it. Raises ScenarioError."""
+        """`file`: the name for errors; referenced files are looked up in its folder. Raises ScenarioError."""
         self.cluster = cluster
         self._pace = pace
         self._source = Beside(file, Path(file).parent)
@@ -112,7 +109,7 @@ class Scripted:
         node = on or _meant_for(text, cluster.cluster.nodes)
         files = self._source.named_in(with_inputs(text, inputs))
         for name, found in files.items():
-            with suppress(ScenarioError):  # the run says what cannot be imported, if it comes to that
+            with suppress(ScenarioError):  # the run reports the error if it imports the file
                 self._source.parsed(name, found)
         around = Surroundings(names_of(cluster.cluster), node, files, cluster.machines[node], inputs=inputs)
         check_fit(inputs, shell, around)
@@ -126,7 +123,7 @@ class Scripted:
         self._script = Script(str(shell), text, node, name, pace or 0, files, cluster.code_page, inputs)
 
     def scenario(self, *, failing: str | None = None) -> Scenario:
-        """The scenario. `failing`: the node that loses power afterwards."""
+        """Build the scenario. `failing`: the node that loses power afterward."""
         script = self._script
         pace = {} if self._pace is None else {"pace": written_span(self._pace)}
         keys = {"on": script.node, "shell": script.shell, "script": script.text, **pace, **as_keys(script.inputs)}

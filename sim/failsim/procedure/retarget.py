@@ -1,4 +1,4 @@
-"""A line of a procedure as it has its command typed on other nodes than it says."""
+"""Text edits that make a line of a procedure run on other nodes."""
 
 from __future__ import annotations
 
@@ -8,12 +8,11 @@ from collections.abc import Iterator, Sequence
 from failsim.commands.hints import PROMPT
 
 _KEY = re.compile(r"(?<=[\s\"])(?:\\\\[^\\\s]+\\)?((?:HKLM|HKEY_LOCAL_MACHINE)\\|%\w+%|!\w+!|\$\w+)", re.IGNORECASE)
-"""How a key begins, which may be in a variable."""
+r"""The start of a registry key argument: `HKLM\`, `\\NODE1\HKLM\`, `%KEY%` or `$key`."""
 
 _REG = re.compile(r"(?<![\w-])reg(?:\.exe)?\s+(?:add|delete)\s", re.IGNORECASE)
 _CONDITION = re.compile(r"\s*@?(?:if|for|foreach)\b", re.IGNORECASE)
 REMOTE = re.compile(r"\b(?:Invoke-Command|icm|New-PSSession)\b", re.IGNORECASE)
-"""What has a command run on another machine."""
 
 _DONE = re.compile(
     r"\balready\b|\b(?:have|has|had)\s+(?:\w+\s+)?(?:done|set|changed|typed|run|made|entered|put)\b", re.IGNORECASE
@@ -21,7 +20,7 @@ _DONE = re.compile(
 
 
 def reg_sent(line: str, nodes: Sequence[str]) -> str | None:
-    """A `reg` command for the registries of these nodes, one line for each; None if the line has none."""
+    """Rewrite a `reg add` or `reg delete` as one remote command per node; return None if the line has neither."""
     program, prompt = _REG.search(line), PROMPT.match(line)
     key = None if program is None else _KEY.search(line, program.end())
     if program is None or key is None:
@@ -29,7 +28,7 @@ def reg_sent(line: str, nodes: Sequence[str]) -> str | None:
     start = prompt.end() if prompt is not None else len(line) - len(line.lstrip())
     before, after = line[: key.start()], line[key.end() :]
     lines = [rf"{before}\\{node}\{key[1]}{after}" for node in nodes]
-    if program.start() > start and "|" not in line and not _CONDITION.match(line):  # the step's text is said once
+    if program.start() > start and "|" not in line and not _CONDITION.match(line):  # do not repeat the step's prose
         lines[1:] = [" " * program.start() + each[program.start() :] for each in lines[1:]]
     return "\n".join(lines)
 
@@ -39,13 +38,12 @@ def _one_of(nodes: Sequence[str]) -> str:
 
 
 def named(line: str, nodes: Sequence[str]) -> str | None:
-    """The node that a line names first."""
     found = re.search(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])", line, re.IGNORECASE)
     return None if found is None else found[0]
 
 
 def session(lines: Sequence[str], number: int) -> list[int]:
-    """The lines that were typed in the same session on another node as this one, and what opened it."""
+    """Return the indexes of the lines in the same remote session as this one, including the line that opens it."""
     prompt = PROMPT.match(lines[number])
     node = None if prompt is None else prompt["node"]
     if not node:
@@ -56,25 +54,25 @@ def session(lines: Sequence[str], number: int) -> list[int]:
 
 
 def placed(line: str, nodes: Sequence[str]) -> str | None:
-    """The node on which a sentence has what follows it done: `On NODE1:`, `Log on to NODE1`."""
+    """Return the node that a sentence selects for the following steps: `On NODE1:`, `Log on to NODE1`."""
     found = re.match(rf"\W*(?:(?:log\s?on|connect|rdp|ssh|go)\s+to|on)\s+({_one_of(nodes)})\b", line, re.IGNORECASE)
     return None if found is None else found[1]
 
 
 def is_done(line: str) -> bool:
-    """Whether it says that something has been done, which nobody can change."""
+    """Return whether a line describes a past action, which a fix cannot change."""
     return _DONE.search(line) is not None
 
 
 def is_shown(lines: Sequence[str], number: int) -> bool:
-    """Whether a line is the one word that a command has answered, as `hostname` does: nobody can change that."""
+    """Return whether a line is one word of command output, as from `hostname`, which a fix cannot change."""
     return (
         number > 0 and PROMPT.match(lines[number - 1]) is not None and bool(re.fullmatch(r"[\w.-]+\s*", lines[number]))
     )
 
 
 def named_instead(line: str, nodes: Sequence[str]) -> Iterator[str]:
-    """A line that says with one node's name where something is done, with each of the others in its place."""
+    """For a line that names one node as its target, yield a variant for each other node."""
     found = re.compile(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])(?!\s+(?:is|has|was|hosts|owns|runs)\b)", re.IGNORECASE)
     said = {each.lower() for each in found.findall(line)}
     if len(said) == 1:
@@ -86,7 +84,7 @@ _FILTERED = re.compile(r"(?<=\)\.Name)\s+-[ci]?(?:ne|notin|notlike|notmatch)\s+[
 
 
 def with_all(line: str, nodes: Sequence[str]) -> str | None:
-    """A line that lists some of the nodes, or excepts some, with those that it leaves out; None: it does neither."""
+    """Extend a line's node list, or remove its exclusion, to cover all nodes; return None if neither applies."""
     name = _one_of(nodes)
     excepted = re.compile(
         rf",?\s*\(?\b(?:except|excluding|apart\s+from|other\s+than|but\s+not)\s+(?:for\s+|on\s+)?"

@@ -1,8 +1,7 @@
-"""A procedure's text with some of its parts in another place, or with more commands.
+"""Structure-aware editing of a procedure's text: moves statements and inserts commands.
 
-What moves stays in the smallest block that it has in common with what it moves past: a command leaves a block of code,
-a loop or a condition only with all of it, and comes into none. Numbers and times keep their order, and a sentence that
-names a step by its number goes on meaning the same.
+A move happens within the smallest block that contains both positions, so a command never enters or leaves a loop,
+condition or code block on its own. Step numbers and times stay in order, and references to steps are updated.
 """
 
 from __future__ import annotations
@@ -23,23 +22,23 @@ _OPENS = re.compile(
     r"|open\s+(?:an?\s+)?(?:elevated\s+)?(?:command|powershell|prompt|cmd))\b(?!.*\b(?:stop|start|offline|online)\b)",
     re.IGNORECASE,
 )
-"""What leads to where something is typed."""
+"""A step that prepares for the next one, such as "open regedit" or "log on to NODE1"."""
 
 _SETS = re.compile(r"\s*(?:#.*\n\s*)*(?:set\s+\"?)?(\$?\w+)\s*=(?:[^\n]*|\s*@['\"]\n.*)\Z", re.IGNORECASE | re.DOTALL)
 """A statement that sets a variable, and nothing else."""
 
 _GOES = re.compile(r"(?:\b(?:cd|sl|pushd)|(?:Set|Push)-Location)\s+(?:-\w+\s+)?[\"']?(?:HKLM:|\$)", re.IGNORECASE)
 _COMES_BACK = re.compile(r"\s*(?:popd|Pop-Location)\s*\Z", re.IGNORECASE)
-"""What goes to a key, from where the paths below it count, and what leaves it."""
+r"""The counterpart of `_ENTERS_KEY`, which matches a change of directory such as `cd HKLM:\SOFTWARE`."""
 
 _KEY = re.compile(r"\bnew-item\s+(?:-(?:literal)?path\s+)?[\"']?([^\"'\s|}]+)")
-"""A key that is made, in small letters."""
+"""The key that `New-Item` creates, in lowercase text."""
 
 _REFERENCE = re.compile(r"(\bsteps?\s+)((?:\d+|[a-h]\b)(?:\s*(?:,|and|or|&|to|-)\s*(?:\d+|[a-h]\b))*)", re.IGNORECASE)
 _FUNCTION = re.compile(r"\s*(?:function\s+|:)([\w-]+)", re.IGNORECASE)
 
 _BETWEEN = re.compile(r"(\s*(?:;|&&?)\s*)(?=(?:[^'\"]|'[^']*'|\"[^\"]*\")*\Z)")
-"""What stands between commands of one line, and in no quotes."""
+"""A command separator (`;`, `&`, `&&`) outside quotes."""
 
 _EDITS = re.compile(
     r"\breg(?:\.exe)?\s+(?:add|delete|import)\b|\b(?:Set|New|Remove|Clear)-Item(?:Property)?\b", re.IGNORECASE
@@ -49,11 +48,11 @@ _HAS_COMMAND = re.compile(r"[^`]*`(?:reg\b|\w+-\w+)[^`]* [^`]*`[^`]*", re.IGNORE
 """A table row with one command in it."""
 
 Item = tuple[int, list[str]]
-"""A part of a block by its place there (-1: it is new), and its lines."""
+"""A part's index in its block (-1 if it is new), and its lines."""
 
 
 class Move(NamedTuple):
-    """A text in which the lines `moved` now stand above the lines `passed`; both as they were numbered before."""
+    """The text after moving the lines `moved` above the lines `passed`. Both use the original numbering."""
 
     text: str
     moved: tuple[int, ...]
@@ -61,10 +60,10 @@ class Move(NamedTuple):
 
 
 class Procedure:
-    """A text by its parts; lines are counted from 0."""
+    """A procedure's text and its outline. Lines count from 0."""
 
     def __init__(self, text: str, shell: str) -> None:
-        """`shell`: what runs it, `cmd` or `powershell`, or `prose` where somebody types what it says."""
+        """`shell`: `cmd`, `powershell`, or `prose` for a ticket."""
         self.lines = text.split("\n")
         self.shell = shell
         self.prose = shell == "prose"
@@ -73,11 +72,11 @@ class Procedure:
         )
 
     def instead(self, made: Mapping[int, str | None]) -> str:
-        """The text with other lines in place of some; None: it stays."""
+        """Return the text with some lines replaced. None keeps a line."""
         return "\n".join(made.get(number) or line for number, line in enumerate(self.lines))
 
     def before(self, moving: Sequence[int], to: int) -> Move | None:
-        """The text with the parts of these lines before that of another; None: they cannot go there."""
+        """Move the parts that contain these lines above line `to`; return None if that is not possible."""
         found = self._apart([line for line in moving if line > to], to)
         if found is None:
             return None
@@ -102,7 +101,7 @@ class Procedure:
         return None if places[0] < 0 else range(block[places[0]].first, block[places[-1]].after)
 
     def framed(self, lines: Sequence[int], first: str | None, *last: str) -> str | None:
-        """The text with a command before the parts of these lines, and some behind them; None: there is no way."""
+        """Insert `first` before these lines and `last` after them; return None if that is not possible."""
         block = around(self.root, lines)
         places = _with_same(block, [_place(block, line) for line in lines])
         if places[0] < 0:
@@ -122,7 +121,7 @@ class Procedure:
         return self._rebuilt(block, items, gaps)
 
     def where(self, lines: Sequence[int], to: int, nodes: Sequence[str]) -> str | None:
-        """The node where a sentence has these lines typed, if they pass it on their way up to another line."""
+        """Return the node selected by a sentence that these lines would pass when moved up to `to`, if any."""
         found = self._apart([line for line in lines if line > to], to) if self.prose else None
         if found is None:
             return None
@@ -133,7 +132,7 @@ class Procedure:
         return said[-1] if said and not any(named(line, nodes) for line in own) else None
 
     def within_line(self, line: int) -> str | None:
-        """The text with what a line does to a registry before all else that it does; None: it does one thing."""
+        """Move a line's registry edits before its other commands; return None if nothing changes."""
         pieces = _BETWEEN.split(self.lines[line].strip())
         edits = [piece for piece in pieces[::2] if _EDITS.search(piece)]
         order = [*edits, *(piece for piece in pieces[::2] if piece not in edits)]
@@ -144,7 +143,7 @@ class Procedure:
         return "\n".join([*self.lines[:line], made, *self.lines[line + 1 :]])
 
     def callers(self, line: int) -> list[int]:
-        """Where the function is called in which a line stands."""
+        """Return the lines that call the function that contains this line."""
         opened = [self.lines[part.first] for part in within(self.root, line)]
         if not self.prose and not any(map(_FUNCTION.match, opened)):  # in a batch file it has a label
             opened = [each for each in self.lines[:line] if each.startswith(":")][-1:]
@@ -157,7 +156,7 @@ class Procedure:
         ]
 
     def is_sent(self, line: int) -> bool:
-        """Whether a line runs on another machine already: from there nobody reaches a third."""
+        """Return whether a line already runs remotely, where a second hop is not possible."""
         return any(REMOTE.search(self.lines[at]) for at in self.openings(line))
 
     def openings(self, line: int) -> list[int]:
@@ -165,10 +164,10 @@ class Procedure:
         outer = within(self.root, line)[:-1]
         return [at for part in outer for at in range(part.first, next(b[0].first for b in part.blocks if b))]
 
-    # --- how it is done
+    # --- helpers ---
 
     def _apart(self, moving: Sequence[int], to: int) -> tuple[Block, list[int], int] | None:
-        """The block in which these lines and the other one are in different parts, and the places of those."""
+        """Return the block that separates these lines from line `to`, and the indexes of their parts."""
         if not moving:
             return None
         block = around(self.root, {*moving, to})
@@ -176,7 +175,7 @@ class Procedure:
         return None if there in parts or -1 in (there, *parts) else (block, parts, there)
 
     def _led_to(self, block: Block, part: int, there: int) -> Iterator[int]:
-        """A part, and what must stay with it: what leads to it and back, or sets its variables."""
+        """Yield a part and those that must move with it: navigation, and what creates its variables or keys."""
         yield part
         told, near = "\n".join(self._of(block[part])), True
         for place in reversed(range(there + 1, part)):
@@ -215,17 +214,17 @@ class Procedure:
         return [(place, self._of(part)) for place, part in enumerate(block)]
 
     def _gaps(self, block: Block) -> list[list[str]]:
-        """The blank lines behind each part but the last."""
+        """Return the blank lines after each part but the last."""
         return [self.lines[one.after : other.first] for one, other in pairwise(block)]
 
     def _moved(self, block: Block, parts: Sequence[int], to: int) -> str:
-        """The text with some parts of a block before another one (their number: at its end)."""
+        """Return the text with these parts moved before part `to`; `len(block)` means the end."""
         items = self._items(block)
         gaps = self._gaps(block)
         above = [item for item in items if item[0] < to and item[0] not in parts]
         below = [item for item in items if item[0] >= to and item[0] not in parts]
         order = [*above, *(items[part] for part in parts), *below]
-        if not all(gaps):  # else each is a paragraph, and so they stay
+        if not all(gaps):  # otherwise each part stays a paragraph
             first, after = len(above), len(above) + len(parts)
             before = [[], *gaps]
             stood = [before[place] or before[_first_of_run(place, parts)] for place, _ in order]
@@ -236,17 +235,17 @@ class Procedure:
         return self._rebuilt(block, order, gaps)
 
     def _rebuilt(self, block: Block, items: Sequence[Item], gaps: Sequence[list[str]]) -> str:
-        """The text with these in place of a block's parts, numbered as they were."""
+        """Return the text with the block's parts replaced by `items` and renumbered."""
         new = self._numbered(block, items) if self.prose else {}
         made = [line for (_, lines), gap in zip(items, [*gaps, []], strict=True) for line in (*lines, *gap)]
         text = [*self.lines[: block[0].first], *made, *self.lines[block[-1].after :]]
         everywhere = [found[2] for line in self.lines if (found := NUMBER.match(line))]
-        if all(everywhere.count(each) == 1 for each in new):  # else nobody knows which step a sentence means
+        if all(everywhere.count(each) == 1 for each in new):  # otherwise step references are ambiguous
             text = [_referring(line, new) for line in text]
         return "\n".join(text)
 
     def _numbered(self, block: Block, items: Sequence[Item]) -> dict[str, str]:
-        """Give the parts the numbers and times that stood there, counted on for new ones; what each number is now."""
+        """Reassign step numbers and times in their original order. Return a map from old to new numbers."""
         new: dict[str, str] = {}
         for pattern in (NUMBER, TIME, ORDER) if len(items) == len(block) else (NUMBER,):
             marks = [found[2] for part in block if (found := pattern.match(self.lines[part.first]))]
@@ -264,7 +263,7 @@ class Procedure:
         return new if any(one != other for one, other in new.items()) else {}
 
     def _like(self, line: str, command: str) -> str | None:
-        """A command as a line beside another: behind a prompt or a number, or in a row of a table."""
+        """Format a command like a neighboring line: with its prompt, its list marker, or as a table row."""
         prompt = PROMPT.match(line)
         if prompt is not None:
             return prompt[0] + command
@@ -294,14 +293,14 @@ def _place(block: Block, line: int) -> int:
 
 
 def _first_of_run(place: int, parts: Sequence[int]) -> int:
-    """The first of the parts that stand in a row just before a place, or the place."""
+    """Return the start of the run of consecutive `parts` just before `place`, or `place` itself."""
     while place - 1 in parts:
         place -= 1
     return place
 
 
 def _with_same(block: Block, parts: Collection[int]) -> list[int]:
-    """The parts, with those that say only that it is the same elsewhere, and with what those mean."""
+    """Add the parts that mean "do the same elsewhere", and the parts that those refer to."""
     found = set(parts)
     for place in range(1, len(block)):
         if block[place].same and place - 1 in found:
@@ -313,14 +312,14 @@ def _with_same(block: Block, parts: Collection[int]) -> list[int]:
 
 
 def _referring(line: str, new: Mapping[str, str]) -> str:
-    """A line, where it names steps by their numbers with those that they have now."""
+    """Update the step numbers that a line refers to."""
     mark = NUMBER.match(line)
     start = 0 if mark is None else mark.end()
     return line[:start] + _REFERENCE.sub(lambda found: found[1] + _renamed(found[2], new), line[start:])
 
 
 def _renamed(text: str, new: Mapping[str, str]) -> str:
-    """`2`, `1 and 2`, `1 to 3`, with other numbers."""
+    """Renumber a reference such as `2`, `1 and 2` or `1 to 3`."""
     span = re.fullmatch(r"(\d+)(\s*(?:to|-)\s*)(\d+)", text)
     if span is None:
         return re.sub(r"\d+|\b[a-h]\b", lambda number: new.get(number[0], number[0]), text)
@@ -331,7 +330,7 @@ def _renamed(text: str, new: Mapping[str, str]) -> str:
 
 
 def _next(mark: str) -> str:
-    """The number behind a number: `4`, `2.4`, `d`."""
+    """Return the next step number: `4`, `2.4`, `d`."""
     head, dot, last = mark.rpartition(".")
     return f"{head}{dot}{int(last) + 1}" if last.isdecimal() else chr(ord(last) + 1)
 

@@ -1,4 +1,4 @@
-"""The one builder of a procedure's scenario: for scripts, pasted lines and tickets alike."""
+"""Builds the scenario for a procedure: a script, pasted commands or a ticket."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def build(
 
 
 def as_text(scenario: Scenario, cluster: Scenario, steps: list[dict[str, Any]]) -> str:
-    """The scenario on the other one's cluster as YAML, which needs no file beside it."""
+    """Return the scenario as self-contained YAML, with the cluster section of `cluster`."""
     kept = _cluster_as_text(cluster.text, cluster.file, scenario.generation)
     expect = {"changes": str(PROCEDURE.changes)}
     return write({"scenario": scenario.title}) + kept + write({"steps": steps, "expect": expect})
@@ -68,7 +68,7 @@ def as_text(scenario: Scenario, cluster: Scenario, steps: list[dict[str, Any]]) 
 
 @lru_cache(16)
 def _cluster_as_text(text: str, file: str, generation: Profile | None) -> str:
-    """What is taken of a scenario: the same for every text that is tried on it."""
+    """Return the `cluster`, `registry` and `may` sections as YAML."""
     document = compose(text.encode("utf-8", "surrogatepass"), file).data()
     kept = {part: document[part] for part in ("cluster", "registry", "may") if part in document}
     return write(kept | {"cluster": with_profile(kept["cluster"], generation)})
@@ -82,7 +82,7 @@ def with_profile(cluster: dict[str, Any], profile: Profile | None) -> dict[str, 
 
 
 def written_span(span: Span, sign: str = "") -> Any:
-    """A time, or a window of times, as a scenario has it."""
+    """Return a time or a time range in its YAML form."""
     if isinstance(span, Window):
         return {"between": [f"{sign}{format_time(time)}" for time in (span.low, span.high)]}
     return f"{sign}{format_time(span)}"

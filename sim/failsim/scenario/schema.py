@@ -1,7 +1,7 @@
-"""The language of scenarios as a JSON Schema: the one description that loader and editors share.
+"""The JSON Schema of scenario files, shared by the loader and by editors.
 
-`schema()` is what `failsim schema` prints. `check` walks a document by it, so that an unknown key or a wrong type
-has a place and a hint; what a schema cannot say (an unknown resource, a time in the past) is the loader's.
+`failsim schema` prints `schema()`. `validate_document` reports unknown keys and wrong types with a location and a
+hint. The loader checks what a schema cannot express, such as an unknown resource or a time in the past.
 """
 
 from __future__ import annotations
@@ -354,7 +354,7 @@ _NAMES = {
 
 
 def check(item: Item, file: str, described: Schema = SCENARIO, where: str = "the scenario") -> None:
-    """Raise ScenarioError at the first place that is not as the schema says."""
+    """Raise ScenarioError at the first schema violation."""
     if described is CLUSTER["properties"]["profile"] and (release := release_in(str(item.value))):
         problem = f"'profile' must be {one_of(Profile)}; for Windows Server {release}, write 'release: {release}'"
         raise ScenarioError(file, item.line, item.column, problem)
@@ -385,14 +385,14 @@ def release_in(text: str) -> str | None:
 
 
 def _alternatives(described: Schema) -> list[Schema]:
-    """Each with a type of its own; an alternative may have some itself."""
+    """Flatten nested `anyOf` lists into schemas that each have a type."""
     if "anyOf" not in described:
         return [described]
     return [each for alternative in described["anyOf"] for each in _alternatives(alternative)]
 
 
 def _wanted(item: Item, described: Schema) -> str:
-    """What would stand there; the text that does, written so, where that is what was meant."""
+    """Describe the expected value, with the corrected spelling if the intent is clear."""
     name = _NAMES[described["type"]]
     if "enum" in described:
         return one_of(described["enum"])
@@ -407,7 +407,7 @@ def _wanted(item: Item, described: Schema) -> str:
 
 
 def _refuse_unitless(item: Item, file: str, alternatives: list[Schema], where: str) -> None:
-    """A number where a time would be: it lacks its unit, and nothing else is wrong with it."""
+    """Raise ScenarioError for a bare number where a time is expected."""
     is_number = isinstance(item.value, int | float) and not isinstance(item.value, bool)
     if is_number and any(each.get("pattern") in (PATTERN, AFTER["pattern"]) for each in alternatives):
         raise ScenarioError(file, item.line, item.column, f"{where} is {item.value}; {meant(str(item.value))}")
@@ -484,11 +484,11 @@ def _check_scalar(item: Item, file: str, described: Schema, where: str) -> None:
 
 
 _EXPLAINED = [list(Profile), list(ResourceType)]
-"""Words that stand for more than they say: whoever writes another is told for what."""
+"""Enumerations whose error message includes the description, because each value covers several cases."""
 
 
 def _cause(word: object) -> Cause | None:
-    """The cause that stands where a fate would: `offline-edit`, or `lost (offline-edit)` as a verdict prints it."""
+    """Return the cause in a word given instead of a fate: `offline-edit`, or `lost (offline-edit)`."""
     return next((cause for cause in Cause if re.search(rf"(^|\(){cause}\)?$", str(word))), None)
 
 

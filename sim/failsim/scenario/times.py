@@ -1,4 +1,4 @@
-"""Times as scenarios write them: `250ms`, `10s`, `1min30s`, `3d`; microseconds in memory."""
+"""Parsing and formatting of durations such as `250ms`, `1min30s` and `3d`, stored as microseconds."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ _PART = re.compile(r"(\d+)(?:\.(\d+))?(d|h|min|ms|us|s)")
 _WHOLE = re.compile(PATTERN)
 
 LONGEST = 100 * 365 * UNITS["d"]
-"""A hundred years: no run is longer, in microseconds."""
+"""The maximum length of a run: 100 years, in microseconds."""
 
 
 def parse_time(text: str) -> int:
-    """Microseconds. Raises ValueError, whose message says what would be right."""
+    """Parse a duration into microseconds. Raises ValueError with a hint."""
     if not _WHOLE.match(text) or len(text) > 60:
         raise ValueError(meant(text) or "expected a number and a unit, such as 250ms, 10s, 2min, 1h, 3d or 1min30s")
     total = 0
@@ -33,7 +33,7 @@ def parse_time(text: str) -> int:
 
 
 def microseconds(time: int | str, name: str) -> int:
-    """A time as Python programs give it: a number of microseconds, or a text such as `10min`. Raises ValueError."""
+    """Convert an API argument: a number of microseconds, or a string such as `10min`. Raises ValueError."""
     try:
         found = parse_time(time) if isinstance(time, str) else time
     except ValueError as error:
@@ -53,13 +53,13 @@ SPELLED = {
     "ms": "milliseconds?|msecs?",
     "us": "microseconds?|usecs?|\u00b5s|\u03bcs",
 }
-"""How people spell the units as well."""
+"""Other common spellings of the units."""
 
 _SPELLED = {unit: re.compile(rf"(?<=\d)({spelled}|{unit})(?=\d|$)") for unit, spelled in SPELLED.items()}
 
 
 def meant(text: str) -> str:
-    """What somebody may have meant by a text that is no time, in a few words; empty where that cannot be said."""
+    """Return a short hint for an invalid duration; empty if there is none."""
     plus, close = ("+" if text.startswith("+") else ""), re.sub(r"\s+", "", text.lower()).removeprefix("+")
     if re.fullmatch(r"\d{1,2}:\d\d(:\d\d)?", close):
         return "use the time since the start of the run, such as 30min, instead of a time of day"
@@ -72,11 +72,11 @@ def meant(text: str) -> str:
         close = spelled.sub(unit, close)
     if len(close) > 60 or not _WHOLE.match(close):
         return ""
-    return f"did you mean {close if text == plus + close else plus + close}?"  # '+' stands where none may
+    return f"did you mean {close if text == plus + close else plus + close}?"  # drop a '+' that is not allowed here
 
 
 def format_time(micros: int) -> str:
-    """The shortest way to write it: `1min30s`, `250ms`, `0s`."""
+    """Format a duration in its shortest form: `1min30s`, `250ms`, `0s`."""
     parts = []
     for unit, scale in UNITS.items():
         count, micros = divmod(micros, scale)

@@ -1,4 +1,4 @@
-"""What to tell the user about a command that is neither simulated nor allowed as harmless."""
+"""Error reasons and typo suggestions for commands that are neither simulated nor known to be harmless."""
 
 from __future__ import annotations
 

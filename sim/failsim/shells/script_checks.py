@@ -108,7 +108,7 @@ class Watched:
 
 
 def _order_matters(one: Enter, other: Enter) -> bool:
-    """Return True unless the commands edit different registries or set non-conflicting values."""
+    """Return whether the order of two commands can affect the result."""
     first, second = one.command.request, other.command.request
     if isinstance(first, SetValue) and isinstance(second, SetValue):
         return first.name.lower() == second.name.lower() and first.value != second.value
