@@ -1,7 +1,7 @@
-"""How much of a node's registry a scenario describes: where a missing key or value is absent, and where it is unknown.
+"""Registry coverage: decides whether a key or value that a scenario lacks is absent or unknown.
 
-A scenario that was written by hand describes the keys of the programs that it lists (`failsim.shells.windows_defaults`). One
-that was imported describes the keys that were collected from each node, and no others.
+A written scenario describes the keys of the programs that it lists (`failsim.shells.windows_defaults`). An imported
+one describes only the keys that were collected from each node.
 """
 
 from __future__ import annotations
@@ -71,7 +71,7 @@ class Described(Struct, frozen=True):
         return Reason(f"depends on {what}, which was not collected", self.remedy(key))
 
     def remedy(self, key: KeyPath) -> str:
-        """How the user can make the key known."""
+        """Return the advice for making the key known."""
         if self.collected is None:
             listing = f"list {as_typed(key)} and its values under 'registry:' in the cluster file"
             if self.listed.at(key) is None or not windows_defaults.has_more(key):

@@ -173,7 +173,7 @@ class _Search:
             raise self.pattern.error(f"a pattern that needs more than {self.limit:,} steps to match")
 
     def starts(self) -> Iterator[int]:
-        """Where each match begins."""
+        """Yield the start of each match."""
         can_skip = len(self.pattern.pattern) * len(self.text) <= _SCANNED * self.limit * 4
         at, empty = 0, -1
         while at <= len(self.text):
@@ -249,7 +249,7 @@ class _Search:
                 yield yes if group in groups else no, at, around, groups
 
     def _ends(self, run: Any, at: int, low: int, high: int, lazy: bool, then: _Part) -> Iterator[int]:
-        """Where a run of characters can end. A block of positions where `then` cannot match costs only one step."""
+        """Yield the possible ends of a run of characters. A block where `then` cannot match costs one step."""
         while then and then[0] in ("open", "close"):
             then = then[-1]
         blocks = self._blocks(run, at, at + low, min(at + high, len(self.text)))

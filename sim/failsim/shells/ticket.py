@@ -265,7 +265,7 @@ class Sequence:
         return replace(self.surroundings, node=node, several=True, inputs=inputs)
 
     def _held(self, claim: Claim, answer: Answer | None) -> Ask | None:
-        """Poll a precondition (every 10 s, for up to 10 minutes). Return None once it is true."""
+        """Poll a precondition. Return None once it is true."""
         self.asked = not self.asked
         if self.asked:
             return Look(_status(claim.thing))
