@@ -97,7 +97,7 @@ _NO_CHANGE = "failsim found no registry change that it understands in this ticke
 _WRITE_COMMAND = "write the change as a command, or as 'set VALUE to 5 in KEY'"
 
 WAITS, AT_MOST = 10_000_000, 60
-"""Whoever counts on a state looks every ten seconds, for ten minutes."""
+"""A precondition is polled every ten seconds, for up to ten minutes."""
 
 
 class Sequence:
