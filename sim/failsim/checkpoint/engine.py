@@ -69,9 +69,9 @@ def add_checkpoint(
 ) -> Op[Win32 | None]:
     """Checkpoint a key (KB 174070: "when a registry key is specified ... it is checkpointed").
 
-    Watched first if the resource is online on this node, then saved; only a durable image enters the list.
-    Answers None, or ALREADY_EXISTS for a key that is listed (fact 16), FILE_NOT_FOUND for an absent one
-    (fact 20, assumed), or the error of the save. Nested keys are allowed: each is its own image (fact 21).
+    The key is watched first if the resource is online on this node, then saved, and listed once the image is durable.
+    Return None, ALREADY_EXISTS for a listed key (fact 16), FILE_NOT_FOUND for an absent one (fact 20, assumed), or the
+    save's error. Nested keys are allowed; each has its own image (fact 21).
     """
     checkpoint = yield from claim(resource, key)
     if isinstance(checkpoint, Win32):
@@ -95,7 +95,7 @@ def add_checkpoint(
 
 
 def remove_checkpoint(resource: str, key: KeyPath) -> Op[Win32 | None]:
-    """Stop checkpointing a key; its image goes with it. FILE_NOT_FOUND where it is not listed (fact 17)."""
+    """Remove a checkpoint and its image. Return FILE_NOT_FOUND if the key is not listed (fact 17)."""
     for checkpoint in (yield from list_checkpoints(resource)):
         if checkpoint.key == key:
             error = yield from leave_list(checkpoint)
@@ -202,7 +202,7 @@ def _count(changes: tuple[Change, ...]) -> str:
 
 
 def save_on_change(checkpoint: Checkpoint, policy: Policy = Policy.OVERWRITE) -> Op[None]:
-    """A watch fired: save the key, and again as long as more has changed meanwhile.
+    """Return a watch fired: save the key, and again as long as more has changed meanwhile.
 
     A failed save is tried again after the retry time or at the next change, until the watch is closed.
     """
@@ -248,7 +248,7 @@ def still_listed(checkpoint: Checkpoint) -> Op[bool]:
 
 
 def after_failure(resource: str, policy: Policy = Policy.OVERWRITE, obligations: Obligations = MSCS) -> Op[None]:
-    """The resource failed: stop watching. No save: what a dead process left is not trusted (assumed, fact 73)."""
+    """Stop watching a failed resource. By default nothing is saved, as its data is suspect (assumed, fact 73)."""
     yield from unwatch(resource)
     if obligations.saves_on_failure:
         yield from await_saves(resource)
@@ -290,7 +290,7 @@ def log_restore_failed(checkpoint: Checkpoint) -> Op[None]:
 
 
 def log_save_failed(checkpoint: Checkpoint, error: Win32) -> Op[None]:
-    """Event 1080 (KB 251284), the nearest documented one: none is known for a failed save (fact 41, assumed)."""
+    """Log event 1080 (KB 251284), the closest match: none is documented for a failed save (fact 41, assumed)."""
     yield from log_event(
         SOURCE,
         SAVE_FAILED,

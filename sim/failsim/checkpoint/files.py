@@ -25,9 +25,9 @@ ROOT: Final = ""
 
 
 class ImageFile(msgspec.Struct, frozen=True, kw_only=True):
-    r"""An image of one checkpoint: whose it is, which one, and the tree; `tree` None says that it was removed.
+    """One image of a checkpoint. If `tree` is None, it is a tombstone for a removed checkpoint.
 
-    `key` is HKLM-relative as it was specified. `version` counts the images of this file number.
+    `key` is HKLM-relative, as specified. `version` counts the images of this file number.
     """
 
     folder: str
@@ -83,7 +83,7 @@ class LogFile(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Unreadable(msgspec.Struct, frozen=True):
-    """A file whose bytes are not what was written."""
+    """A corrupt file."""
 
 
 UNREADABLE: Final = Unreadable()

@@ -169,7 +169,7 @@ def _undo_file(data: bytes) -> UndoFile | Unreadable:
 
 
 def record_size(record: LogRecord) -> int:
-    """The bytes that a record takes in the log."""
+    """Return the bytes that a record takes in the log."""
     return len(_line(_record(record)))
 
 

@@ -38,7 +38,7 @@ class Policy(StrEnum):
 
 
 def base_key(folder: str, number: int, key: KeyPath) -> KeyPath:
-    """Where the base of a checkpoint is kept: by the resource's folder, the file number, and the key itself."""
+    """Return the key that stores a checkpoint's base."""
     return KeyPath((*HIVE.names, folder, f"{number:08d}", *key.names))
 
 
@@ -108,7 +108,7 @@ def _lost(changes: Iterable[Change], local: KeyTree, merged: KeyTree) -> Iterato
 
 
 def _at(tree: KeyTree, change: Change) -> Value | bool | None:
-    """The value, None where it is absent; of a key, whether it is there."""
+    """Return the changed value (None if absent), or for a key change whether the key exists."""
     key = tree.at(change.path)
     if change.name is None:
         return key is not None

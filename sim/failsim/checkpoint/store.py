@@ -118,13 +118,13 @@ def image_name(name: str) -> ImageName | None:
 
 @lru_cache(maxsize=4096)
 def _claim(name: str) -> tuple[int, str] | None:
-    """The epoch that a claim's name states, and its writer; None for any other file or folder."""
+    """Parse a claim's name into (epoch, writer); return None for any other name."""
     found = _CLAIM.fullmatch(name)
     return None if found is None else (int(found[1]), found[2])
 
 
 def file_safe(node: str) -> str:
-    """A node's name as part of a file's name, on any file system."""
+    """Escape a node's name for use in a file name on any file system."""
     return quote(node, safe=" ").replace(".", "%2E")
 
 
@@ -197,7 +197,7 @@ def _rival(epoch: int, writer: str) -> Op[Contested | None]:
 
 
 def _claims() -> Op[list[tuple[int, str]]]:
-    """The epochs that are claimed, and by whom."""
+    """Return all claims as (epoch, writer)."""
     return [claim for claim in map(_claim, (yield from list_folder(ROOT))) if claim is not None]
 
 
@@ -339,7 +339,7 @@ def _readable(folder: str, candidates: list[str], most: int) -> Op[tuple[list[st
 
 
 def next_version(slot: Slot) -> Op[int]:
-    """The version that a save of the checkpoint would get now."""
+    """Return the version that a save of the checkpoint would get now."""
     names = _by_number((yield from list_folder(slot.folder))).get(slot.number, [])
     return 1 + max((name.version for name in names), default=0)
 
@@ -405,7 +405,7 @@ def publish(tenure: Tenure, image: ImageFile) -> Op[None]:
 
 
 def quarantine(tenure: Tenure, slot: Slot, content: RegFile) -> Op[str | Contested | Win32]:
-    """Make an undo file durable under a number that was free; its name. It stays until somebody deletes it."""
+    """Durably store an undo file under a free number and return its name. It is never deleted automatically."""
     assert tenure.writer, f"edits of {slot.key} cannot be quarantined: no node owns the disk"
     names = yield from list_folder(slot.folder)
     taken = [int(found[2]) for found in map(_UNDO.fullmatch, names) if found and int(found[1]) == slot.number]
@@ -452,7 +452,7 @@ def aside_name(tenure: Tenure, name: str) -> str:
 
 
 def _epoch(name: str) -> int:
-    """The epoch that a file's name states, 0 where it states none."""
+    """Return the epoch that a file's name states, 0 where it states none."""
     found = re.search(r"-e(\d+)-", name)
     return int(found[1]) if found is not None else 0
 

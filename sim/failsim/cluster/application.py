@@ -61,7 +61,7 @@ class Need(msgspec.Struct, frozen=True):
 
 
 DISABLED = 4
-"""The Start of a service that cannot be started: ERROR_SERVICE_DISABLED, 1058 (KB 290651)."""
+"""The Start value of a disabled service: ERROR_SERVICE_DISABLED, 1058 (KB 290651)."""
 
 
 @lru_cache(maxsize=1024)

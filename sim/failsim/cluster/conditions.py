@@ -108,7 +108,7 @@ class MayJoin(Condition, frozen=True):
 
 
 class Left(Condition, frozen=True):
-    """The group is handed over to another node, or nothing of it runs on this one any more."""
+    """The group has moved to another node, or none of its resources still runs on this one."""
 
     node: str
     group: str
@@ -245,7 +245,7 @@ class HasHeir(Condition, frozen=True):
 
 
 class HasHost(Condition, frozen=True):
-    """The group that a paused node keeps can come online: there, since it was resumed, or on another one."""
+    """A paused node's group can come online: on that node, once it is resumed, or on another."""
 
     group: str
     node: str

@@ -206,12 +206,12 @@ def stated_checkpoints(plan: ClusterPlan, resource: str) -> tuple[Checkpoint, ..
 
 
 def resource_key(plan: ClusterPlan, resource: str) -> KeyPath:
-    """The resource's own key, below HKEY_LOCAL_MACHINE."""
+    """Return the resource's key, relative to HKEY_LOCAL_MACHINE."""
     return _below_resources(plan.resources[resource].guid)
 
 
 def list_key(plan: ClusterPlan, resource: str) -> KeyPath:
-    """The key that lists the resource's checkpoints."""
+    """Return the key that lists the resource's checkpoints."""
     return _below_resources(plan.resources[resource].guid, "RegSync")
 
 
@@ -221,12 +221,12 @@ def _below_resources(*names: str) -> KeyPath:
 
 
 def parameter_key(plan: ClusterPlan, resource: str, *, common: bool) -> KeyPath:
-    """The key of the resource's common or private properties."""
+    """Return the key of the resource's common or private properties."""
     return resource_key(plan, resource) if common else resource_key(plan, resource) / "Parameters"
 
 
 def file_number(checkpoint: Checkpoint) -> str:
-    """`00000001`, as in the list and in the file's name (fact 27)."""
+    """Return the number as the list and the file name have it, such as `00000001` (fact 27)."""
     return f"{checkpoint.number:08d}"
 
 

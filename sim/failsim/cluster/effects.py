@@ -83,7 +83,7 @@ class AwaitHour(msgspec.Struct, frozen=True):
 
 
 class SetState(msgspec.Struct, frozen=True):
-    """The resource is in this state now."""
+    """Set the resource's state."""
 
     resource: str
     state: State
@@ -96,7 +96,7 @@ class CountFailure(msgspec.Struct, frozen=True):
 
 
 class ForgetFailure(msgspec.Struct, frozen=True):
-    """A failure of the resource is too old to count."""
+    """Expire a failure of the resource."""
 
     resource: str
     failure: int
@@ -109,7 +109,7 @@ class CountFailover(msgspec.Struct, frozen=True):
 
 
 class ForgetFailover(msgspec.Struct, frozen=True):
-    """A failover of the group is too old to count."""
+    """Expire a failover of the group."""
 
     group: str
     failover: int
@@ -122,7 +122,7 @@ class CountDeparture(msgspec.Struct, frozen=True):
 
 
 class ForgetDeparture(msgspec.Struct, frozen=True):
-    """A departure of the node is too old to count."""
+    """Expire a departure of the node."""
 
     node: str
     departure: int
@@ -154,21 +154,21 @@ class TerminateProcess(msgspec.Struct, frozen=True):
 
 
 class SetOwner(msgspec.Struct, frozen=True):
-    """The group is owned by this node now, and no longer moving."""
+    """Set the group's owner and clear its `moving` flag."""
 
     group: str
     owner: str
 
 
 class SetMoving(msgspec.Struct, frozen=True):
-    """The group is on its way to another node, or no longer."""
+    """Set whether the group is moving to another node."""
 
     group: str
     moving: bool
 
 
 class SetNode(msgspec.Struct, frozen=True):
-    """The node's cluster service is in this state now."""
+    """Set the state of the node's Cluster service."""
 
     node: str
     state: NodeState
@@ -181,7 +181,7 @@ class Listen(msgspec.Struct, frozen=True):
 
 
 class SetStage(msgspec.Struct, frozen=True):
-    """These nodes are at this stage of a regroup now."""
+    """Set the regroup stage of these nodes."""
 
     nodes: tuple[str, ...]
     stage: Stage
@@ -200,7 +200,7 @@ class Apart(msgspec.Struct, frozen=True):
 
 
 class LogOn(msgspec.Struct, frozen=True):
-    """An entry of the cluster service in the event log of this node."""
+    """Write a Cluster service entry to the event log of `node`."""
 
     node: str
     event_id: int
@@ -281,7 +281,7 @@ class AgreeOnVotes(msgspec.Struct, frozen=True):
 
 
 class SetWitness(msgspec.Struct, frozen=True):
-    """The members know from now on that the witness is online, or that it is not."""
+    """Set whether the members consider the witness online."""
 
     online: bool
 
@@ -309,7 +309,7 @@ class Spawn(msgspec.Struct, frozen=True):
 
 
 class FailOver(msgspec.Struct, frozen=True):
-    """The group, of which a resource has failed on its host, moves to the target."""
+    """Move the group to `target` after one of its resources failed on `host`."""
 
     group: str
     host: str

@@ -19,8 +19,9 @@ SECOND = 1_000_000
 MINUTE = 60 * SECOND
 
 NEVER = 0xFFFFFFFF
-"""In RetryPeriodOnFailure: no retry; in a failback window: none; in FailoverThreshold: all nodes but one; in a poll
-interval: the resource type's."""
+"""Sentinel. RetryPeriodOnFailure: no retry. Failback window: none. FailoverThreshold: the node count minus one. Poll
+interval: the resource type's.
+"""
 
 STAGES = ("regroup_activate", "regroup_closing", "regroup_pruning", "regroup_cleanup_1", "regroup_cleanup_2")
 """The timers of the stages of a regroup (`failsim.cluster.regroup`)."""

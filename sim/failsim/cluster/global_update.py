@@ -58,7 +58,7 @@ class Apply(msgspec.Struct, frozen=True):
 
 
 class Conclude(msgspec.Struct, frozen=True):
-    """The update is over, and the lock is free: acknowledged (error None), or refused."""
+    """End the update and release the lock. `error` is None if the update is acknowledged."""
 
     ticket: int
     error: Win32 | None

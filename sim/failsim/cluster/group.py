@@ -11,10 +11,10 @@ from failsim.cluster.state import Cluster, NodeState, State
 
 
 class OnlineGroup(Operation, frozen=True):
-    """Bring online, on the group's owner, all of its resources that nobody took offline by command.
+    """Bring the group's resources online on its owner, except those that were taken offline by command.
 
-    A paused node brings none online (CMRP 3.1.4.1.70). Assumed: the group comes online as soon as it is resumed, or on
-    another node that can host it by then.
+    A paused node brings none online (CMRP 3.1.4.1.70). Assumed: the group comes online as soon as the node is resumed,
+    or on another node that can host it by then.
     """
 
     group: str

@@ -23,14 +23,14 @@ class Role(StrEnum):
 
     @property
     def between_nodes(self) -> bool:
-        """Whether the nodes of the cluster speak to each other over it."""
+        """Whether the network carries traffic between nodes."""
         return self is not Role.CLIENT
 
 
 UNNAMED = ""
-"""The network of a cluster whose networks are not stated: nothing is reported of it."""
+"""The name of the default network, for which no events are logged."""
 DEFAULT: dict[str, Role] = {UNNAMED: Role.MIXED}
-"""A cluster whose networks are not stated has one, for everything (assumed)."""
+"""The networks of a scenario that lists none: one mixed network (assumed)."""
 
 
 class Link(msgspec.Struct, frozen=True, order=True):

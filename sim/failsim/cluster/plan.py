@@ -56,9 +56,9 @@ class ResourcePlan(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class GroupPlan(msgspec.Struct, frozen=True, kw_only=True):
-    """A group: the unit of failover. Without preferred owners every node may own it, in the plan's order.
+    """A group: the unit of failover. Without preferred owners, any node may own it, in plan order.
 
-    `owner` owns it when time starts; empty: the first that may.
+    `owner`: the initial owner; empty means the first eligible node.
     """
 
     name: str
@@ -123,17 +123,17 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
         return msgspec.structs.replace(GENERATIONS[self.profile].obligations, **self.stated_engine)
 
     def since(self, release: str) -> bool:
-        """Whether the cluster is of this release of its generation, or of a later one."""
+        """Return whether the cluster is of this release of its generation, or of a later one."""
         order = list(GENERATIONS[self.profile].releases)
         return release in order and order.index(release) <= order.index(self.release)
 
     def knows(self, feature: str) -> bool:
-        """Whether the release has this feature of the quorum at all, switched on or not."""
+        """Return whether the release has this feature of the quorum at all, switched on or not."""
         generation = GENERATIONS[self.profile]
         return bool(generation.at(generation.quorum[feature], self.release).value)
 
     def service_name(self, resource: str) -> str:
-        """The service of a resource, by its ServiceName (fact 61) or its instance of SQL Server; else its name."""
+        """Return the service name from ServiceName (fact 61) or the SQL Server instance, else the resource name."""
         planned = self.resources.get(resource)
         if planned is None:
             return resource
@@ -164,7 +164,7 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
         return self.clocks.get(node, TRUE) if node else TRUE
 
     def first_owner(self, group: str) -> str:
-        """The node that owns the group when time starts."""
+        """Return the group's initial owner."""
         plan = self.groups[group]
         return plan.owner or (plan.preferred_owners or self.nodes)[0]
 
@@ -175,7 +175,7 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def internal_networks(self) -> tuple[str, ...]:
-        """The networks over which the nodes speak to each other."""
+        """The networks that carry traffic between nodes."""
         return tuple(name for name, role in self.networks.items() if role.between_nodes)
 
 

@@ -41,18 +41,18 @@ def of_resource(plan: ClusterPlan, resource: str, name: str) -> int:
 
 
 def of_group(plan: ClusterPlan, group: str, name: str) -> int:
-    """A numeric common property of the group, or its default."""
+    """Return a numeric common property of the group, or its default."""
     return _number(plan.groups[group].properties, name, group_default(plan, name))
 
 
 def failover_threshold(plan: ClusterPlan, group: str) -> int:
-    """How many failovers for failure the group may make within its period."""
+    """Return how many failovers for failure the group may make within its period."""
     stated = of_group(plan, group, "FailoverThreshold")
     return len(plan.nodes) - 1 if stated == NEVER else stated
 
 
 def failback_window(plan: ClusterPlan, group: str) -> tuple[int, int] | None:
-    """The hours of the day (0 to 23) between which the group may go back; None: at any time.
+    """Return the hours of the day (0 to 23) between which the group may go back; None: at any time.
 
     "Both ... must be specified for a failback window to exist" (MSDN groups-failbackwindowstart).
     """

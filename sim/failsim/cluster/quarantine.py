@@ -80,6 +80,6 @@ def count_removed(lost: Sequence[str]) -> Op[None]:
 
 
 def has_room(cluster: Cluster) -> bool:
-    """Whether one more node may be in quarantine."""
+    """Return whether one more node may be in quarantine."""
     nodes = cluster.belonging()
     return sum(bool(cluster.nodes[node].quarantine) for node in nodes) < max(1, len(nodes) // SHARE)

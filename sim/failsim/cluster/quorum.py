@@ -24,17 +24,17 @@ class Quorum(StrEnum):
     """The quorum status of a set of connected nodes."""
 
     HELD = "held"
-    """They have it: no arbitration is needed."""
+    """They have quorum without arbitration."""
     CONTESTED = "contested"
     """They have to win the quorum resource first."""
     LACKING = "lacking"
-    """They cannot have it, whatever they do."""
+    """They cannot gain quorum."""
     STALE = "stale"
     """Their file share witness has seen later changes than any of them, but cannot supply them (fact 44: 1561)."""
 
 
 def decides(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
-    """Whether these nodes, all active and hearing each other, may be the cluster.
+    """Return the quorum status of these nodes, which are all active and connected.
 
     "The survivors must contain the quorum owner" (fact 76): it is one of them, or one of them becomes it.
     """
@@ -46,10 +46,10 @@ def decides(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
 
 
 class MayStart(Condition, frozen=True):
-    """The node can join the members, or, where it hears none, those that wait with it can try to form a cluster.
+    """The node can join the members or, if it hears none, try to form a cluster with the other waiting nodes.
 
     "If this is the first node started, it will wait for other nodes to join. The cluster will begin to run when a
-    quorum has formed" (Start-ClusterNode's page); before votes were counted, each tried by itself (KB 217147).
+    quorum has formed" (Start-ClusterNode's page). Before vote-based quorum, each node tried alone (KB 217147).
     """
 
     node: str

@@ -112,15 +112,15 @@ def append(tenure: Tenure, log: LogFile, record: LogRecord) -> Op[LogFile | Cont
 
 
 def last(log: LogFile) -> int:
-    """The number of the last update that checkpoint and log have."""
+    """Return the sequence number of the last update in the checkpoint and log."""
     return log.records[-1].sequence if log.records else int(log.digest.partition("-")[0])
 
 
 def size(log: LogFile) -> int:
-    """The bytes of its records."""
+    """Return the size of the log's records in bytes."""
     return sum(map(record_size, log.records))
 
 
 def tree_of(copy: Copy) -> KeyTree:
-    """The database itself, without the root above it."""
+    """Return the database itself, without the root above it."""
     return copy.root.at(ROOT) or EMPTY

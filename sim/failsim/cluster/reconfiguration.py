@@ -23,7 +23,7 @@ T = TypeVar("T")
 
 
 class Change(msgspec.Struct, frozen=True, tag=True):
-    """One change of the setup; `here` is the node on which the command was typed."""
+    """A configuration change. `here` is the node on which the command ran."""
 
     def refusal(self, cluster: Cluster) -> Win32 | None:
         raise NotImplementedError
@@ -36,7 +36,7 @@ class Change(msgspec.Struct, frozen=True, tag=True):
 
 
 class AddOwner(Change, frozen=True, tag=True):
-    """`/addowner`: one more node may host the resource (3.1.4.1.24)."""
+    """`/addowner`: add a possible owner of the resource (3.1.4.1.24)."""
 
     resource: str
     node: str
@@ -53,7 +53,7 @@ class AddOwner(Change, frozen=True, tag=True):
 
 
 class RemoveOwner(Change, frozen=True, tag=True):
-    """`/removeowner`: one node less may host the resource (3.1.4.1.25)."""
+    """`/removeowner`: remove a possible owner of the resource (3.1.4.1.25)."""
 
     resource: str
     node: str
@@ -70,7 +70,7 @@ class RemoveOwner(Change, frozen=True, tag=True):
 
 
 class SetPossibleOwners(Change, frozen=True, tag=True):
-    """`Set-ClusterOwnerNode -Resource`: these and no others may host the resource."""
+    """`Set-ClusterOwnerNode -Resource`: replace the resource's possible owners."""
 
     resource: str
     nodes: tuple[str, ...]
@@ -89,7 +89,7 @@ class SetPossibleOwners(Change, frozen=True, tag=True):
 
 
 class SetPreferredOwners(Change, frozen=True, tag=True):
-    """`/setowners`, `Set-ClusterOwnerNode -Group`: in this order the group prefers its owners; none: no order."""
+    """`/setowners`, `Set-ClusterOwnerNode -Group`: replace the ordered list of preferred owners."""
 
     group: str
     nodes: tuple[str, ...]
@@ -104,14 +104,14 @@ class SetPreferredOwners(Change, frozen=True, tag=True):
 
 
 def possible_owners(cluster: Cluster, resource: str) -> tuple[str, ...]:
-    """The nodes that may host the resource, in the plan's order; none where there is no such resource."""
+    """Return the nodes that may host the resource, in plan order; none where there is no such resource."""
     if resource not in cluster.plan.resources:
         return ()
     return tuple(node for node in members_of(cluster) if cluster.may_host(node, resource))
 
 
 def members_of(cluster: Cluster) -> tuple[str, ...]:
-    """The nodes that belong to the cluster, whatever their state, in the plan's order."""
+    """Return the nodes that are not evicted, in plan order."""
     return tuple(node for node in cluster.plan.nodes if not cluster.nodes[node].evicted)
 
 
@@ -122,7 +122,7 @@ def _with_owners(cluster: Cluster, resource: str, owners: set[str]) -> Cluster:
 
 
 def _in_use(cluster: Cluster, resource: str, node: str) -> bool:
-    """Whether the resource is online or on its way on its owner, or its group is not wholly offline there."""
+    """Return whether the resource is online or on its way on its owner, or its group is not wholly offline there."""
     if cluster.owner(resource) != node:
         return False
     names = cluster.plan.groups[cluster.plan.resources[resource].group].resources
@@ -158,7 +158,7 @@ class AddDependency(Change, frozen=True, tag=True):
 
 
 class RemoveDependency(Change, frozen=True, tag=True):
-    """`/removedependency`: it needs the other one no more (3.1.4.1.21: both must be Offline or Failed)."""
+    """`/removedependency`: remove a dependency (3.1.4.1.21: both resources must be Offline or Failed)."""
 
     resource: str
     on: str
@@ -215,7 +215,7 @@ def _while_online(cluster: Cluster, resource: str) -> Win32 | None:
 
 
 class CreateResource(Change, frozen=True, tag=True):
-    """`/create /group: /type:`: a new resource, Offline, that nobody has asked to be online."""
+    """`/create /group: /type:`: create a resource, which stays Offline until it is brought online."""
 
     resource: str
     group: str
@@ -240,9 +240,9 @@ class CreateResource(Change, frozen=True, tag=True):
 
 
 class DeleteResource(Change, frozen=True, tag=True):
-    """`/delete`: the resource goes, its checkpoints with it (fact 8; 3.1.4.2.11).
+    """`/delete`: delete the resource and its checkpoints (fact 8; 3.1.4.2.11).
 
-    Online it cannot be deleted, and says so by ERROR_IO_PENDING (KB 258629; fact 72).
+    An online resource is refused with ERROR_IO_PENDING (KB 258629; fact 72).
     """
 
     resource: str
@@ -271,9 +271,9 @@ class DeleteResource(Change, frozen=True, tag=True):
 
 
 class ChangeGroup(Change, frozen=True, tag=True):
-    """`resource /moveto:GROUP`: it changes its group, and its whole tree of dependencies with it.
+    """`resource /moveto:GROUP`: move the resource and its whole dependency tree to another group.
 
-    Both groups must be hosted by the same node (MSDN clusresource-changeresourcegroup; the error's number is assumed).
+    Both groups must be hosted by the same node (MSDN clusresource-changeresourcegroup; the error number is assumed).
     """
 
     resource: str
@@ -294,7 +294,7 @@ class ChangeGroup(Change, frozen=True, tag=True):
         return Win32.INVALID_STATE if pending else None
 
     def _tree(self, cluster: Cluster) -> tuple[str, ...]:
-        """The resource and all that are tied to it by dependencies, in the plan's order."""
+        """Return the resource and all that are tied to it by dependencies, in plan order."""
         found = {self.resource}
         while True:
             more = {tied for name in found for tied in (*cluster.dependents(name), *_needs(cluster, name))} - found
@@ -372,10 +372,10 @@ class SetGroupProperties(Change, frozen=True, tag=True):
 
 
 class EvictNode(Change, frozen=True, tag=True):
-    """`node /evict`: the node is removed from the setup, and from every list of owners (3.1.4.1.72).
+    """`node /evict`: remove the node from the configuration and from every owner list (3.1.4.1.72).
 
-    One that runs leaves in order (fact 165). Before Server 2008 that is refused, unless the others know that it is
-    down: ERROR_CANT_EVICT_ACTIVE_NODE's own text.
+    A running node leaves gracefully (fact 165). Before Server 2008, the members must know that it is down (per the text
+    of ERROR_CANT_EVICT_ACTIVE_NODE).
     """
 
     node: str
@@ -461,7 +461,7 @@ class SetDynamicQuorum(Change, frozen=True, tag=True):
 
 
 class SetLowerPriority(Change, frozen=True, tag=True):
-    """`(Get-Cluster).LowerQuorumPriorityNodeID = 1`: who gives up its vote first; None (0): nobody in particular."""
+    """`(Get-Cluster).LowerQuorumPriorityNodeID = 1`: the node that loses its vote first; None (0): unset."""
 
     node: str | None
 
@@ -509,21 +509,20 @@ AnyChange = (
     | SetPreferredOwners
     | SetQuorum
 )
-"""Every change of the setup."""
 
 
 # --- transitions --------------------------------------------------------------------------------------------
 
 
 def with_properties(cluster: Cluster, resource: str, values: tuple[tuple[str, Value | None], ...]) -> Cluster:
-    """The cluster with properties of a resource set; None: back to its default."""
+    """Return the cluster with a resource's properties set. None resets a property to its default."""
     changed = {**cluster.plan.resources[resource].properties, **dict(values)}
     properties = {name: value for name, value in changed.items() if value is not None}
     return with_resource_plan(cluster, resource, properties=properties)
 
 
 def with_resource_plan(cluster: Cluster, name: str, **changed: object) -> Cluster:
-    """The cluster with the plan of one resource changed; unchanged where there is no such resource."""
+    """Return the cluster with the plan of one resource changed; unchanged where there is no such resource."""
     plan = cluster.plan
     if name not in plan.resources:
         return cluster
@@ -532,7 +531,7 @@ def with_resource_plan(cluster: Cluster, name: str, **changed: object) -> Cluste
 
 
 def with_group_plan(cluster: Cluster, name: str, **changed: object) -> Cluster:
-    """The cluster with the plan of one group changed; unchanged where there is no such group."""
+    """Return the cluster with the plan of one group changed; unchanged where there is no such group."""
     plan: ClusterPlan = cluster.plan
     if name not in plan.groups:
         return cluster

@@ -201,7 +201,7 @@ class Recover(Operation, frozen=True):
             yield from self.retry(dependents)
 
     def is_due(self, cluster: Cluster) -> bool:
-        """Whether the resource is still where this failure has left it, and wanted."""
+        """Return whether the resource is still Failed from this failure and should be online."""
         seen = cluster.resources.get(self.resource)
         if seen is None or seen.state is not State.FAILED or seen.failed != self.failure or not seen.wanted:
             return False
@@ -209,7 +209,7 @@ class Recover(Operation, frozen=True):
         return not cluster.groups[cluster.plan.resources[self.resource].group].moving
 
     def restart(self, dependents: tuple[str, ...]) -> Op[None]:
-        """Bring it online again, and what depends on it after it (KB 171791), once RestartDelay is over."""
+        """After RestartDelay, bring the resource online, then its dependents (KB 171791)."""
         cluster = yield from look()
         yield from lapse(of_resource(cluster.plan, self.resource, "RestartDelay") * 1000)
         cluster = yield from look()
@@ -219,7 +219,7 @@ class Recover(Operation, frozen=True):
                     yield from spawn(BringOnline(self.host, each))
 
     def retry(self, dependents: tuple[str, ...]) -> Op[None]:
-        """It stays failed, and is tried once more after RetryPeriodOnFailure (fact 66)."""
+        """Leave the resource failed, and retry after RetryPeriodOnFailure (fact 66)."""
         cluster = yield from look()
         period = of_resource(cluster.plan, self.resource, "RetryPeriodOnFailure")
         if period != NEVER:
@@ -227,7 +227,7 @@ class Recover(Operation, frozen=True):
             yield from self.restart(dependents)
 
     def fail_over(self) -> Op[bool]:
-        """The group moves to its best other owner, as long as it has not done so too often; whether it does."""
+        """Move the group to its best other owner, unless it has reached its threshold. Return whether it moves."""
         cluster = yield from look()
         group = cluster.plan.resources[self.resource].group
         target = cluster.best_owner(group, besides=self.host, after=self.host)
@@ -251,7 +251,7 @@ def failed(cluster: Cluster, resource: str) -> str:
 
 
 def left_failed(cluster: Cluster, group: str) -> str:
-    """Event 1254 (WSFC events); before Server 2008 there are groups, and the text is assumed."""
+    """Return the text of event 1254 (WSFC events). The wording before Server 2008 is assumed."""
     if not cluster.counts_votes:
         return f"Cluster group '{group}' has exceeded its failover threshold and is left in a failed state."
     return (

@@ -126,7 +126,7 @@ class Resource(msgspec.Struct, frozen=True):
 
 
 OFFLINE = Resource(State.OFFLINE, wanted=False, process=False)
-"""A resource that nobody has brought online, or that was taken offline by command."""
+"""A resource that was never brought online, or was taken offline by command."""
 
 FAILED = Resource(State.FAILED, process=False)
 """A resource that is Failed when time starts. It is not restarted until it, or its group, is brought online."""
@@ -178,7 +178,7 @@ class Cluster(msgspec.Struct, frozen=True):
     witness_revision: int = 0
 
     def owner(self, resource: str) -> str:
-        """The node that owns the resource's group."""
+        """Return the node that owns the resource's group."""
         return self.groups[self.plan.resources[resource].group].owner
 
     # --- connectivity ---
@@ -195,7 +195,7 @@ class Cluster(msgspec.Struct, frozen=True):
         return any(self.carries(Link(speaker, listener, network)) for network in between)
 
     def connected(self, one: str, other: str) -> bool:
-        """Whether the two nodes hear each other, if both run."""
+        """Return whether the two nodes hear each other, assuming both run."""
         return self.hears(one, other) and self.hears(other, one)
 
     def listeners(self, node: str) -> tuple[str, ...]:
@@ -235,7 +235,7 @@ class Cluster(msgspec.Struct, frozen=True):
         return self.nodes[node].state in _UP
 
     def is_paused(self, node: str | None) -> bool:
-        """Whether the node is a member that takes no groups, and brings nothing online (CMRP 3.1.4.1.70)."""
+        """Return whether the node is a member that takes no groups, and brings nothing online (CMRP 3.1.4.1.70)."""
         return node is not None and self.nodes[node].state is NodeState.PAUSED
 
     def is_active(self, node: str) -> bool:
@@ -248,11 +248,11 @@ class Cluster(msgspec.Struct, frozen=True):
         return self.nodes[node].state is not NodeState.DOWN and not self.nodes[node].frozen
 
     def arbitrates(self, node: str) -> bool:
-        """Whether the node's side challenges for the quorum disk, or the node does to form a cluster."""
+        """Return whether the node's side challenges for the quorum disk, or the node does to form a cluster."""
         return self.runs(node) and (self.nodes[node].stage is Stage.PRUNING or node in self.forming)
 
     def members(self) -> tuple[str, ...]:
-        """The nodes of the cluster's view that are up, in the plan's order."""
+        """Return the nodes of the cluster's view that are up, in plan order."""
         return tuple(filter(self.is_up, self.view.members))
 
     def active(self) -> tuple[str, ...]:
@@ -260,7 +260,7 @@ class Cluster(msgspec.Struct, frozen=True):
         return tuple(filter(self.is_active, self.view.members))
 
     def hears_a_member(self, node: str) -> bool:
-        """Whether the node and any member hear each other: one that can be its sponsor (KB 217147)."""
+        """Return whether the node is connected to an active member, which can sponsor it (KB 217147)."""
         return any(self.connected(node, member) for member in self.active())
 
     def active_views(self) -> frozenset[View]:
@@ -295,23 +295,23 @@ class Cluster(msgspec.Struct, frozen=True):
         return self.owns_quorum(owner) and self.is_active(owner) and self.connected(node, owner)
 
     def reaches_quorum(self, node: str) -> bool:
-        """Whether a network connects the node with the owner of the quorum disk, if there is one."""
+        """Return whether a network connects the node with the owner of the quorum disk, if there is one."""
         return self.quorum_owner is None or self.connected(node, self.quorum_owner)
 
     def answers(self, node: str) -> bool:
-        """Whether the node is a member that the owner of the quorum disk, and so the cluster, reaches."""
+        """Return whether the node is an active member that is connected to the quorum owner."""
         return node in self.view.members and self.is_active(node) and self.reaches_quorum(node)
 
     # --- votes ---
 
     @property
     def votes(self) -> Votes:
-        """Who has a vote, as the members last agreed."""
+        """The current vote assignment."""
         return self.view.votes
 
     @property
     def counts_votes(self) -> bool:
-        """Whether a majority of votes is the quorum, not a disk alone."""
+        """Whether quorum is vote-based rather than decided by a disk alone."""
         return self.plan.profile is not Profile.NT4
 
     @property
@@ -325,7 +325,7 @@ class Cluster(msgspec.Struct, frozen=True):
         return False
 
     def holds_witness(self, nodes: tuple[str, ...]) -> bool:
-        """Whether the witness is there, and held by one of these nodes."""
+        """Return whether the witness is there, and held by one of these nodes."""
         return self.witness_there and self.reservation.holder in nodes
 
     def is_behind_share(self, nodes: tuple[str, ...]) -> bool:
@@ -357,27 +357,27 @@ class Cluster(msgspec.Struct, frozen=True):
         return tuple(each for each in self.plan.nodes if each in found)
 
     def belonging(self) -> tuple[str, ...]:
-        """The nodes that belong to the cluster, whatever their state, in the plan's order."""
+        """Return the nodes that are not evicted, in plan order."""
         return tuple(node for node in self.plan.nodes if not self.nodes[node].evicted)
 
     # --- groups and resources ---
 
     def state_of(self, resource: str) -> State:
-        """The resource's state; one that was deleted meanwhile is online nowhere."""
+        """Return the resource's state; Offline if it was deleted."""
         seen = self.resources.get(resource)
         return State.OFFLINE if seen is None else seen.state
 
     def may_host(self, node: str, resource: str) -> bool:
-        """Whether the node is a possible owner of the resource (KB 197047; fact 70)."""
+        """Return whether the node is a possible owner of the resource (KB 197047; fact 70)."""
         possible = self.plan.resources[resource].possible_owners
         return possible is None or node in possible
 
     def may_own(self, node: str, group: str) -> bool:
-        """Whether the node is a possible owner of every resource of the group (MSDN clusresgroup-move)."""
+        """Return whether the node is a possible owner of every resource of the group (MSDN clusresgroup-move)."""
         return all(self.may_host(node, name) for name in self.plan.groups[group].resources)
 
     def best_owner(self, group: str, *, besides: str | None = None, after: str | None = None) -> str | None:
-        """The best member to own the group: preferred owners first, then the plan's order; None where there is none.
+        """Return the best member to own the group: preferred owners first, then plan order; None if there is none.
 
         Only a node that is a possible owner of all its resources is one. `after`: the node that failed, or on which the
         group did: "the whole group would fail to the next node down in the Node List" (KB 299631).
@@ -385,10 +385,10 @@ class Cluster(msgspec.Struct, frozen=True):
         return next((node for node in self._owners(group, besides, after) if self.may_own(node, group)), None)
 
     def heir(self, group: str, *, besides: str | None = None, after: str | None = None) -> str | None:
-        """Who takes the group of a node that is gone: the best owner, or else any member.
+        """Return the node that takes over a lost node's group: the best owner, or else any member.
 
-        Where no possible owner is active, a resource "MUST be hosted on another node but MUST remain" Offline
-        (CMRP 3.1.4.1.25).
+        If no possible owner is active, a resource "MUST be hosted on another node but MUST remain" Offline (CMRP
+        3.1.4.1.25).
         """
         return self.best_owner(group, besides=besides, after=after) or next(self._owners(group, besides, after), None)
 
@@ -405,7 +405,7 @@ class Cluster(msgspec.Struct, frozen=True):
         return tuple(dict.fromkeys((found, *others))) if self.may_own(found, group) else (found,)
 
     def keeper(self) -> str | None:
-        """A paused member: it takes a group for which nobody else is left, and keeps it offline (CMRP 3.1.4.1.70)."""
+        """Return a paused member, the last resort for a group, which it keeps offline (CMRP 3.1.4.1.70)."""
         return next((node for node in self.plan.nodes if self.is_paused(node) and self.answers(node)), None)
 
     def _owners(self, group: str, besides: str | None, after: str | None) -> Iterator[str]:
@@ -417,11 +417,11 @@ class Cluster(msgspec.Struct, frozen=True):
                 yield node
 
     def dependents(self, resource: str) -> tuple[str, ...]:
-        """The resources that depend on this one directly."""
+        """Return the resources that depend on this one directly."""
         return tuple(name for name, plan in self.plan.resources.items() if resource in plan.depends_on)
 
     def all_dependents(self, resource: str) -> tuple[str, ...]:
-        """The resources that depend on this one, directly or not, in the plan's order."""
+        """Return the resources that depend on this one, directly or not, in plan order."""
         found = {resource}
         grown = True
         while grown:
@@ -491,9 +491,9 @@ def with_view(cluster: Cluster, members: tuple[str, ...]) -> Cluster:
 
 
 def with_departure(cluster: Cluster, node: str) -> Cluster:
-    """The cluster after a member has left in order: all who hear of it have a view without it.
+    """Return the cluster after a graceful departure: members that are notified get a view without the node.
 
-    Those in a regroup, and those who do not hear it, find out for themselves.
+    Members that are in a regroup, or not connected to the node, must detect it themselves.
     """
     told = tuple(other for other in cluster.active() if other != node and hears_of(cluster, other, node))
     if not told:
@@ -509,7 +509,7 @@ def with_departure(cluster: Cluster, node: str) -> Cluster:
 
 
 def hears_of(cluster: Cluster, other: str, node: str) -> bool:
-    """Whether a member hears what another one says to all who share the cluster's view with it."""
+    """Return whether `other` receives the messages that `node` sends to the current view."""
     seen = cluster.nodes[other]
     return seen.stage is Stage.STABILIZED and seen.view == cluster.view and cluster.connected(other, node)
 

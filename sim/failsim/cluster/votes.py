@@ -24,7 +24,7 @@ import msgspec
 
 
 class Model(StrEnum):
-    """How a cluster counts its votes, by the words of Get-ClusterQuorum."""
+    """A quorum model, named as in Get-ClusterQuorum."""
 
     NODE_MAJORITY = "NodeMajority"
     NODE_AND_DISK = "NodeAndDiskMajority"
@@ -33,10 +33,10 @@ class Model(StrEnum):
 
 
 WITNESSED = (Model.NODE_AND_DISK, Model.NODE_AND_SHARE, Model.DISK_ONLY)
-"""The models in which something beside the nodes has a vote."""
+"""The models that have a witness."""
 
 DISK = "Cluster Disk 1"
-"""The witness disk where nobody has named it: what the first disk of a cluster is called (Set-ClusterQuorum's page)."""
+"""The default witness disk: the name of a cluster's first disk (Set-ClusterQuorum's page)."""
 
 
 class QuorumConfiguration(msgspec.Struct, frozen=True, kw_only=True):
@@ -81,7 +81,7 @@ class Votes(msgspec.Struct, frozen=True):
         return len(self.nodes) + self.witness
 
     def held_by(self, nodes: Collection[str], witness: bool) -> int:
-        """How many of the votes these nodes hold, with the witness's if it votes for them."""
+        """Count the votes of these nodes, plus the witness's if it votes for them."""
         return len(self.nodes & set(nodes)) + (self.witness and witness)
 
     def without(self, node: str) -> Votes:
@@ -89,7 +89,7 @@ class Votes(msgspec.Struct, frozen=True):
         return msgspec.structs.replace(self, nodes=frozenset(self.lots) - {node})
 
     def suffice(self, nodes: Collection[str], witness: bool) -> bool:
-        """Whether these nodes have quorum: more than half of the votes."""
+        """Return whether these nodes have quorum: more than half of the votes."""
         return 2 * self.held_by(nodes, witness) > self.total
 
 

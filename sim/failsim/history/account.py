@@ -35,7 +35,7 @@ class Location(Struct, frozen=True, order=True):
         return replace(self, called_at=caller.main_line) if self.file else caller
 
     def to_json(self) -> dict[str, Any]:
-        """The location as JSON: `line` in the main script, plus `called_file` and `called_line` if called."""
+        """Return the location as JSON: `line` in the main script, plus `called_file` and `called_line` if called."""
         return {"line": self.main_line, **({"called_file": self.file, "called_line": self.line} if self.file else {})}
 
 
@@ -73,6 +73,6 @@ class Entry(Struct, frozen=True, order=True):
     code: str = ""
 
     def to_json(self) -> dict[str, Any]:
-        """The entry as `passed_over`, `not_reached` and `assumptions` list it."""
+        """Return the entry as `passed_over`, `not_reached` and `assumptions` list it."""
         remedy = {"remedy": self.remedy} if self.remedy else {}
         return {**self.location.to_json(), "text": self.text, "why": self.why, **remedy}

@@ -34,12 +34,12 @@ _encoder = msgspec.json.Encoder()
 
 
 def to_lines(history: Iterable[AnyEvent]) -> bytes:
-    """The history as bytes: what `--history` writes."""
+    """Serialize a history as `--history` writes it."""
     return b"".join(_encoder.encode(plain(event)) + b"\n" for event in history)
 
 
 def digest(history: Iterable[AnyEvent]) -> str:
-    """SHA-256 over those bytes, in hex."""
+    """Return the hex SHA-256 of the serialized history."""
     return sha256(to_lines(history)).hexdigest()
 
 
@@ -62,7 +62,7 @@ def _events(lines: Sequence[bytes]) -> Iterator[AnyEvent]:
 
 
 def plain(event: AnyEvent, only: Iterable[str] | None = None) -> dict[str, Any]:
-    """One event as its JSON object; `only`: those of its own fields that are needed."""
+    """Convert an event to its JSON object. `only` restricts the kind-specific fields."""
     tag, names = _FORMS[type(event)]
     fields: dict[str, Any] = {"id": event.id, "at": event.at / 1_000_000, "kind": tag}
     if event.node is not None:
@@ -106,7 +106,7 @@ def _plain(value: Any) -> Any:
 
 
 def plain_tree(tree: KeyTree) -> dict[str, Any]:
-    """A key as JSON: what it has of values, keys, class name, volatility."""
+    """Convert a key to JSON, omitting empty fields."""
     found: dict[str, Any] = {}
     if tree.values:
         found["values"] = {name: value.to_exact() for name, value in tree.values.items()}
@@ -120,7 +120,7 @@ def plain_tree(tree: KeyTree) -> dict[str, Any]:
 
 
 def tree_of(found: dict[str, Any]) -> KeyTree:
-    """The key that `plain_tree` wrote."""
+    """Invert `plain_tree`."""
     tree = KeyTree.built(
         [(name, Value.from_exact(value)) for name, value in found.get("values", {}).items()],
         [(name, tree_of(child)) for name, child in found.get("keys", {}).items()],

@@ -89,7 +89,7 @@ class Place(msgspec.Struct, eq=False):
         return bool(self.standing.get(at)) or not _assumes(self.assumed, at)
 
     def value_at(self, key: KeyPath, name: str | None) -> object:
-        """The value (None: absent), or for `name` None whether the key is there."""
+        """Return the value (None: absent), or for `name` None whether the key is there."""
         tree = self.tree.at(key)
         if name is None:
             return tree is not None
@@ -97,7 +97,7 @@ class Place(msgspec.Struct, eq=False):
 
 
 def cell(key: KeyPath, name: str | None) -> Cell:
-    """The cell of a value, or of the key itself."""
+    """Return the cell of a value, or of the key itself."""
     return key.folded, None if name is None else upcase(name)
 
 
@@ -134,7 +134,6 @@ class Ledger:
             self.newest[checkpoint.resource, checkpoint.key] = image
 
     def copy(self) -> Self:
-        """An independent ledger that knows the same."""
         other = type(self).__new__(type(self))
         fields = other.__dict__ = vars(self).copy()
         for name, each in fields.items():
@@ -145,7 +144,7 @@ class Ledger:
         return other
 
     def place_of(self, node: str, key: KeyPath) -> Place:
-        """Where a write to `key` on `node` lands first: that node's registry, or its copy of the cluster database."""
+        """Return the place that a write goes to first: the node's registry or its copy of the cluster database."""
         return self.copies[node] if key.folded[:1] == (DATABASE,) else self.nodes[node]
 
     def take(self, event: AnyEvent) -> AnyEvent:
@@ -308,7 +307,7 @@ class Ledger:
     def _updated(
         self, event: Write | CheckpointAdded | CheckpointRemoved, change: Callable[[Place], tuple[int, ...]]
     ) -> tuple[int, ...]:
-        """Make a change in every copy that has it now; the ids of the writes that it replaced in any."""
+        """Apply a change to every database copy that received it. Return the IDs of the replaced writes."""
         nodes = tuple(self.copies) if event.nodes is None else event.nodes
         places = [self.copies[node] for node in nodes]
         if event.logged and self.quorum is not None:
@@ -404,7 +403,7 @@ _TAKERS: dict[type, Callable[[Ledger, Any], AnyEvent]] = {
 
 
 def _make(place: Place, event: Write) -> tuple[int, ...]:
-    """Make the write in the place; the ids of those it replaced there."""
+    """Apply the write to the place. Return the IDs of the writes that it replaced."""
     at = cell(event.key, event.value)
     tree = place.tree.at(event.key)
     before = (tree is not None) if event.value is None else None if tree is None else tree.value(event.value)
@@ -426,7 +425,7 @@ def _make(place: Place, event: Write) -> tuple[int, ...]:
 
 
 def _enter(place: Place, key: KeyPath, event: CheckpointAdded) -> tuple[int, ...]:
-    """The checkpoint enters the list in a copy of the database."""
+    """Add the checkpoint to the list in a database copy."""
     name = f"{event.number:08d}"
     replaced = place.standing.pop(cell(key, name), ())
     place.tree = place.tree.with_value(key, name, Value.sz(str(event.key)))
@@ -434,7 +433,7 @@ def _enter(place: Place, key: KeyPath, event: CheckpointAdded) -> tuple[int, ...
 
 
 def _leave(place: Place, key: KeyPath, event: CheckpointRemoved) -> tuple[int, ...]:
-    """The checkpoint leaves the list in a copy of the database."""
+    """Remove the checkpoint from the list in a database copy."""
     name = f"{event.number:08d}"
     replaced = place.standing.pop(cell(key, name), ())
     place.tree = place.tree.without_value(key, name)
@@ -492,7 +491,7 @@ def _with_equal(image: Image, before: Image, key: KeyPath) -> Image:
 
 
 def _changed(before: KeyTree, after: KeyTree, key: KeyPath) -> Iterator[Cell]:
-    """The cells that differ between two trees of `key`."""
+    """Return the cells that differ between two trees of `key`."""
     for change in diff(before, after):
         folded = key.folded + tuple(upcase(name) for name in change.path)
         yield folded, None if change.name is None else upcase(change.name)

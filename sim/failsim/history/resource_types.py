@@ -11,7 +11,7 @@ from enum import StrEnum
 
 
 class ResourceType(StrEnum):
-    """What the product brings along, and SQL Server."""
+    """A built-in Windows or SQL Server resource type."""
 
     GENERIC_SERVICE = "Generic Service"
     GENERIC_APPLICATION = "Generic Application"

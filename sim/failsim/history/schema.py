@@ -43,7 +43,7 @@ TREE: Schema = {
 
 
 def schema() -> Schema:
-    """The schema of one line; the kinds are told apart by `kind`."""
+    """Return the schema of one line, a union discriminated by `kind`."""
     kinds = list(events.AnyEvent.__args__)
     lines, found = msgspec.json.schema_components(kinds, schema_hook=_ours, ref_template="#/$defs/{name}")
     found["Value"], found["KeyTree"] = DATA, TREE

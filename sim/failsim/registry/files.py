@@ -53,9 +53,9 @@ class RegistryFile(msgspec.Struct, frozen=True):
 
 
 def read_file(data: bytes, source: str, key: KeyPath | None = None, code_page: int = WESTERN) -> RegistryFile:
-    """A hive or a `.reg` file, told apart by content. `key` is the one of a `.reg` file to take, with all below it.
+    """Parse a hive or a `.reg` file, detected by content.
 
-    `code_page` is that of a `.reg` file in ANSI.
+    For a `.reg` file, `key` selects a subtree and `code_page` decodes ANSI text.
     """
     if data[:4] == SIGNATURE:
         try:
@@ -120,7 +120,7 @@ def differences(before: RegistryFile, after: RegistryFile) -> Iterator[Change]:
 
 
 def other_classes(before: RegistryFile, after: RegistryFile) -> Iterator[OtherClass]:
-    """The keys of both whose classes differ; none beside a `.reg` file, which has no classes."""
+    """Yield the keys whose class names differ. A `.reg` file has no classes and yields none."""
     if before.key is not None or after.key is not None:
         return
     for names, key in before.tree.walk():
@@ -130,7 +130,7 @@ def other_classes(before: RegistryFile, after: RegistryFile) -> Iterator[OtherCl
 
 
 def without_classes(tree: KeyTree) -> KeyTree:
-    """The tree as a `.reg` file can hold it."""
+    """Return the tree without class names, which a `.reg` file cannot store."""
     for names, key in list(tree.walk()):
         if key.class_name is not None:
             here = tree.at(names)
@@ -140,7 +140,7 @@ def without_classes(tree: KeyTree) -> KeyTree:
 
 
 _ENDS = {Type.SZ: 2, Type.EXPAND_SZ: 2, Type.MULTI_SZ: 4}
-"""How many null bytes end a text, and a list of them."""
+"""The terminator length in bytes, by type."""
 
 
 def with_end(value: Value) -> Value:
@@ -162,7 +162,7 @@ def common(keys: Iterable[KeyPath]) -> KeyPath:
 
 
 def as_reg(file: RegistryFile, key: KeyPath | None) -> bytes:
-    """The file's tree as a `.reg` file at `key`, or where it was. FileError for what the format cannot hold."""
+    """Return the tree as a `.reg` file at `key` or its original location. FileError if it cannot be stored."""
     try:
         return write_reg(file.tree, key or file.key or MOUNTED)
     except ValueError as error:
@@ -170,7 +170,7 @@ def as_reg(file: RegistryFile, key: KeyPath | None) -> bytes:
 
 
 def as_hive(file: RegistryFile) -> bytes:
-    """The file's tree as a hive of version 1.5. FileError for what the format cannot hold."""
+    """Return the file's tree as a hive of version 1.5. FileError for what the format cannot hold."""
     try:
         return write_hive(file.tree)
     except ValueError as error:

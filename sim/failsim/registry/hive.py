@@ -23,7 +23,7 @@ SIGNATURE = b"regf"
 PAGE = 4096
 NIL = 0xFFFFFFFF
 SEGMENT = 16344
-"""The bytes of data that one cell holds; more is big data (`db`), in segments of so many."""
+"""The maximum data size of one cell. Larger values are split into big data (`db`) segments of this size."""
 
 DEPTH_LIMIT = 512
 KEY_NAME_LIMIT = 255  # UTF-16 units, as the next
@@ -80,7 +80,7 @@ _POWERS: tuple[int, ...] = tuple(pow(37, power, 1 << 32) for power in reversed(r
 
 
 def name_hash(name: str) -> bytes:
-    """The hash of a subkey's name in an `lh` list: `h = 37 * h + unit` over its upper-cased UTF-16 units."""
+    """Return the hash of a subkey's name in an `lh` list: `h = 37 * h + unit` over its upper-cased UTF-16 units."""
     folded = upcase(name)
     units: Sequence[int] = folded.encode("ascii") if folded.isascii() else _units(folded)
     if len(units) > KEY_NAME_LIMIT:
@@ -96,7 +96,7 @@ def _units(text: str) -> Sequence[int]:
 
 
 def name_hint(name: str) -> bytes:
-    """The hint of a subkey's name in an `lf` list: its first four characters as Latin-1, or zeros."""
+    """Return the hint of a subkey's name in an `lf` list: its first four characters as Latin-1, or zeros."""
     try:
         return name[:4].encode("latin-1").ljust(4, b"\0")
     except UnicodeEncodeError:

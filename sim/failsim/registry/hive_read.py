@@ -91,14 +91,14 @@ def read_hive(data: bytes | memoryview, *, strict: bool = False) -> KeyTree:
 
 
 def read_written(data: bytes | memoryview) -> dict[tuple[str, ...], int]:
-    """When each key of a hive was last written (FILETIME), by the names that lead to it. HiveError as `read_hive`."""
+    """Return each key's last write time (FILETIME) by path. Raise HiveError as `read_hive` does."""
     reader = _Reader(bytes(data), read_header(data), strict=False)
     reader.tree()
     return reader.times()
 
 
 def _cells(data: bytes, end: int) -> bytearray:
-    """For each 8 bytes of the bins 1 where a cell in use begins, 2 where a free one does, else 0."""
+    """Validate the bins and return the initial `marks` (see `_Reader`)."""
     marks = bytearray((end - PAGE) >> 3)
     size_at = CELL.unpack_from
     at = PAGE
@@ -134,10 +134,9 @@ SMALL = 16
 
 
 class _Reader:
-    """One pass over the keys, level by level, then the trees from the last to the first: no recursion.
+    """Non-recursive reader: visits the keys breadth-first, then builds the tree bottom-up.
 
-    `marks` has a number for each 8 bytes of the bins: 0 no cell begins there, 1 one in use, 2 a free one,
-    3 one that was reached.
+    `marks` has one entry per 8 bytes of the bins: 0 no cell starts here, 1 in use, 2 free, 3 visited.
     """
 
     def __init__(self, data: bytes, header: HiveHeader, strict: bool) -> None:
@@ -156,7 +155,7 @@ class _Reader:
         self.security: Counter[int] = Counter()
 
     def tree(self) -> KeyTree:
-        """The tree. A level's keys come after all of the level above, a key's subkeys one after the other."""
+        """Read the whole tree. Keys are numbered level by level, so a key's subkeys are consecutive."""
         self.places.append(self.root)
         self.hints.append(b"")
         parents, start, depth = [NIL], 0, 0
@@ -225,7 +224,7 @@ class _Reader:
         return below
 
     def _text(self, at: int, length: int, latin: int) -> str:
-        """A name, in Latin-1 or in UTF-16LE."""
+        """Decode a Latin-1 or UTF-16LE name."""
         if latin:
             return self.data[at : at + length].decode("latin-1")
         try:
@@ -241,7 +240,7 @@ class _Reader:
         return self._text(where + PAGE + 4, length, 0)
 
     def _subkeys(self, where: int, count: int, key: int) -> None:
-        """Append the places of a key's subkeys, as many as it says."""
+        """Queue the cells of a key's subkeys, and check their count."""
         before = len(self.places)
         room = self._reach(where, "a list of subkeys", key, 4)
         _, signature, entries = LIST.unpack_from(self.data, where + PAGE)
@@ -318,7 +317,7 @@ class _Reader:
         return pair
 
     def _data(self, where: int, length: int, value: int) -> bytes:
-        """The data of a value that lie in a cell, or in the cells that a `db` record names."""
+        """Read a value's data from one cell, or from the segments of a `db` record."""
         marks = self.marks
         if where & 7 or where >> 3 >= len(marks) or marks[where >> 3] != 1:
             self._unreachable(where, "a value's data", value)
@@ -349,7 +348,7 @@ class _Reader:
     # --- the whole ----------------------------------------------------------------------------------------
 
     def times(self) -> dict[tuple[str, ...], int]:
-        """The time of each key that was read; a level's keys come after those above them."""
+        """Return the time of each key that was read; a level's keys come after those above them."""
         paths: list[tuple[str, ...]] = [()] * len(self.rows)
         found: dict[tuple[str, ...], int] = {}
         for number, (_, first, count, _) in enumerate(self.rows):
@@ -376,7 +375,7 @@ class _Reader:
         return trees[0]
 
     def _check_order(self, folded: list[str], first: int) -> None:
-        """Of a key's subkeys: ascending by upper-cased UTF-16 unit, and found by their hashes."""
+        """Check that the subkeys are sorted by uppercased UTF-16 unit and that their hashes match."""
         before = b""
         for number, name in enumerate(folded, first):
             units = hive.by_units(name)

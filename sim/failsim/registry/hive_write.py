@@ -32,12 +32,12 @@ _LONGEST_AT = 56  # in a key's cell
 
 
 def _sid(authority: int, *numbers: int) -> bytes:
-    """A security identifier, such as S-1-5-18."""
+    """Return a security identifier, such as S-1-5-18."""
     return bytes((1, len(numbers))) + authority.to_bytes(6, "big") + struct.pack(f"<{len(numbers)}I", *numbers)
 
 
 def _descriptor() -> bytes:
-    """A self-relative security descriptor: owner Administrators, group SYSTEM, three entries of access."""
+    """Return a self-relative security descriptor: owner Administrators, group SYSTEM, three entries of access."""
     system, administrators, everyone = _sid(5, 18), _sid(5, 32, 544), _sid(1, 0)
     entries = b"".join(
         struct.pack("<BBHI", 0, 2, 8 + len(sid), mask) + sid  # allowed, inherited by subkeys
@@ -54,7 +54,7 @@ _DESCRIPTOR = _descriptor()
 
 
 def write_hive(tree: KeyTree, *, minor: int = 5, written: int = 0) -> bytes:
-    """The tree as a hive of version 1.5, or 1.3 for NT 4.0. `written` is its time (FILETIME: 100 ns since 1601).
+    """Return the tree as a hive of version 1.5, or 1.3 for NT 4.0. `written` is its time (FILETIME: 100 ns since 1601).
 
     ValueError for a tree that a hive cannot hold: a name too long, more than 512 levels, 2 GiB.
     """
@@ -64,7 +64,7 @@ def write_hive(tree: KeyTree, *, minor: int = 5, written: int = 0) -> bytes:
 
 
 def _stored(name: str) -> tuple[bytes, bool, int]:
-    """A name as stored, whether in Latin-1, and how many UTF-16 units it has."""
+    """Return a name's stored bytes, whether they are Latin-1, and its length in UTF-16 units."""
     try:
         data = name.encode("latin-1")
     except UnicodeEncodeError:
@@ -98,7 +98,6 @@ class _Writer:
         self.security = 0
 
     def hive(self, tree: KeyTree) -> bytes:
-        """The whole file."""
         root = self._node(_ROOT_NAME)
         self.security = self._cell(bytes(SK.size - CELL.size) + _DESCRIPTOR)
         pending: list[_Key] = [(tree, root, 0, hive.ROOT_FLAGS | hive.KEY_COMP_NAME, len(_ROOT_NAME), 0)]
@@ -122,7 +121,7 @@ class _Writer:
     # --- cells --------------------------------------------------------------------------------------------
 
     def _cell(self, payload: bytes, more: int = 0) -> int:
-        """Place a record in a cell that holds `more` bytes than it; its offset."""
+        """Append a cell with `more` spare bytes, and return its offset."""
         size = (len(payload) + more + 11) & -8
         at = len(self.out)
         if at + size > self.stop:
@@ -134,7 +133,7 @@ class _Writer:
         return at - PAGE
 
     def _bin(self, size: int) -> int:
-        """Begin a bin in which a cell of that size has room; where that cell begins."""
+        """Start a bin with room for a cell of `size` bytes, and return that cell's position."""
         self._close()
         at = len(self.out)
         whole = -(-(BIN.size + size) // PAGE) * PAGE
@@ -213,7 +212,7 @@ class _Writer:
     # --- values -------------------------------------------------------------------------------------------
 
     def _values(self, items: Sequence[tuple[str, Value]]) -> tuple[int, int, int]:
-        """Place a key's values: their list, the longest name, the largest data."""
+        """Write a key's values. Return their list's cell, the longest name and the largest data size."""
         cells: list[int] = []
         longest = largest = 0
         for name, value in items:

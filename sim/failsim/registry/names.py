@@ -16,7 +16,7 @@ _ROOTS = ("HKLM", "HKEY_LOCAL_MACHINE")
 
 @lru_cache(maxsize=1 << 14)
 def upcase(name: str) -> str:
-    """The name as Windows compares it: `upcase("Größe") == "GRÖßE"`."""
+    """Return the name as Windows compares it: `upcase("Größe") == "GRÖßE"`."""
     return name.upper() if name.isascii() else name.translate(UPPER)
 
 
@@ -45,19 +45,19 @@ class KeyPath:
 
     @classmethod
     def parse(cls, text: str) -> KeyPath:
-        r"""`SOFTWARE\Contoso`; the empty text is HKEY_LOCAL_MACHINE itself. ValueError for an empty name."""
+        r"""Parse `SOFTWARE\Contoso`; an empty string is HKEY_LOCAL_MACHINE. ValueError for an empty name."""
         return _parsed(text)
 
     @classmethod
     def parse_hklm(cls, text: str) -> KeyPath:
-        r"""`HKLM\SOFTWARE\Contoso` or `HKEY_LOCAL_MACHINE\...`; ValueError for any other root."""
+        r"""Parse `HKLM\SOFTWARE\Contoso` or `HKEY_LOCAL_MACHINE\...`. ValueError for any other root."""
         root, backslash, rest = text.partition("\\")
         if root.upper() not in _ROOTS:
             raise ValueError(f"{text!r} does not begin with HKLM or HKEY_LOCAL_MACHINE")
         return KeyPath(rest.split("\\")) if backslash else _parsed("")
 
     def __truediv__(self, below: str) -> KeyPath:
-        r"""The key below: `path / "Sub"`, also `path / r"Sub\Deeper"`. ValueError for an empty name."""
+        r"""Return the key below: `path / "Sub"`, also `path / r"Sub\Deeper"`. ValueError for an empty name."""
         return KeyPath((*self.names, *below.split("\\")))
 
     @property
@@ -74,15 +74,15 @@ class KeyPath:
 
     @property
     def hklm(self) -> str:
-        r"""As people write it: `HKLM\SOFTWARE\Contoso`."""
+        r"""The display form: `HKLM\SOFTWARE\Contoso`."""
         return "\\".join(("HKLM", *self.names))
 
     def covers(self, other: KeyPath) -> bool:
-        """Whether `other` is this key or lies below it."""
+        """Return whether `other` is this key or lies below it."""
         return other.folded[: len(self.folded)] == self.folded
 
     def below(self, above: KeyPath) -> tuple[str, ...]:
-        """The names that lead from `above` to this key. ValueError where it does not lie at or below `above`."""
+        """Return the names that lead from `above` to this key. ValueError where it does not lie at or below `above`."""
         if not above.covers(self):
             raise ValueError(f"{self} is not a subkey of {above}")
         return self.names[len(above.names) :]

@@ -16,6 +16,6 @@ PLACEHOLDER = re.compile(r"\(masked(?: \w+)?\)|\(not collected\)")
 
 
 def is_placeholder(value: Value | None) -> bool:
-    """Whether the value's real data is unknown."""
+    """Return whether the value's real data is unknown."""
     plain = value.plain() if value is not None and value.type == Type.SZ else None
     return isinstance(plain, str) and PLACEHOLDER.fullmatch(plain) is not None

@@ -150,7 +150,7 @@ def import_reg(data: bytes, *, code_page: int = texts.WESTERN, source: str = "<r
 
 
 def _text(data: bytes, source: str, code_page: int) -> texts.Text:
-    """The text of a file as regedit would read it. Raises RegTextError."""
+    """Return the text of a file as regedit would read it. Raises RegTextError."""
     if data.lstrip(b" \t").startswith(HEADERS[4].encode("ascii")):
         return texts.Text(texts.ansi(data, code_page), f"cp{code_page}")
     try:
@@ -169,7 +169,7 @@ _SINGLE = 'unescaped backslash in a string; write \\\\ for a backslash and \\" f
 
 
 class _Reader:
-    """One pass over the lines; `at` is an index into the current line, counted from 0."""
+    """A single-pass line parser. `at` is a 0-based index into the current line."""
 
     def __init__(self, data: bytes, source: str, code_page: int, *, strict: bool) -> None:
         self.source = source
@@ -256,7 +256,7 @@ class _Reader:
         return None
 
     def _section(self, start: int) -> RegEntry | None:
-        """`[KEY]` or `[-KEY]`; None for a key of another root, which is remembered."""
+        """Parse `[KEY]` or `[-KEY]`. For a key under another root, record it and return None."""
         end = self._closing_bracket(start)
         deleting = self.line.startswith("-", start + 1)
         at = start + 1 + deleting
@@ -279,7 +279,7 @@ class _Reader:
         return "" if self.strict or self.key is None else f"; the values that follow are written to {self.key.hklm}"
 
     def _closing_bracket(self, start: int) -> int:
-        """The first ] with only a comment after it: a key's name may hold brackets."""
+        """Return the first ] with only a comment after it: a key's name may hold brackets."""
         end = self.line.find("]", start)
         while end >= 0 and not self._is_rest(end + 1):
             end = self.line.find("]", end + 1)
@@ -399,7 +399,7 @@ class _Reader:
             at += 2
 
     def _bytes(self, at: int) -> bytes:
-        """Bytes in hex, separated by commas; a backslash at the end of a line continues them on the next one."""
+        """Parse comma-separated hex bytes. A trailing backslash continues them on the next line."""
         data = bytearray()
         while True:
             at = self._blanks(at)
@@ -429,7 +429,7 @@ class _Reader:
         return f"invalid byte {_short(self.line[at:])}; expected two hex digits"
 
     def _continued(self, at: int) -> int:
-        """Go to the next line; where its text begins."""
+        """Advance past a line continuation, and return the position where the next line's text starts."""
         self._end(at + 1)
         taken = self._next_line()
         while taken and not self.strict and self._is_rest(0):
@@ -444,7 +444,7 @@ class _Reader:
         return blanks.end()
 
     def _is_rest(self, at: int) -> bool:
-        """Whether only blanks and a comment are left of the line."""
+        """Return whether only blanks and a comment are left of the line."""
         return _REST.fullmatch(self.line, at) is not None
 
     def _end(self, at: int) -> None:
@@ -458,7 +458,7 @@ def _short(text: str) -> str:
 
 
 def in_view(file: RegFile, view: int = NATIVE) -> RegFile:
-    """The file with the keys that its lines really reach in the 64- or 32-bit view (`views.physical`)."""
+    """Return the file with the keys that its lines really reach in the 64- or 32-bit view (`views.physical`)."""
     entries = tuple(msgspec.structs.replace(entry, key=physical(entry.key, view)) for entry in file.entries)
     return RegFile(file.version, entries, file.remarks)
 
@@ -498,7 +498,7 @@ _LINE_LENGTH = 79  # before the backslash, as in files that regedit wrote; 25 by
 
 
 def write_reg(tree: KeyTree, key: KeyPath, *, version: int = 5) -> bytes:
-    """A key with all below it as regedit exports it: UTF-16LE with byte order mark, or ANSI for version 4.
+    """Return a key with all below it as regedit exports it: UTF-16LE with byte order mark, or ANSI for version 4.
 
     ValueError for what the format cannot hold: a line end in a name, `]` before a comment's `;` in a key's name;
     in version 4 also a character outside code page 1252 and an odd number of bytes in EXPAND_SZ or MULTI_SZ.
@@ -515,7 +515,7 @@ def _entries_of_tree(tree: KeyTree, key: KeyPath) -> Iterator[RegEntry]:
 
 
 def write_changes(entries: Iterable[RegEntry], *, version: int = 5) -> bytes:
-    """Entries in their order as a `.reg` file, deletions included. ValueError as `write_reg`."""
+    """Serialize entries in order as a `.reg` file, including deletions. ValueError as for `write_reg`."""
     lines = [HEADERS[version]]
     open_key: KeyPath | None = None
     for entry in entries:
@@ -592,7 +592,7 @@ def _ansi_data(entry: RegSet) -> bytes:
 
 
 def _wrapped(head: str, data: bytes) -> list[str]:
-    """Bytes in hex over as many lines as they need, at least one to a line."""
+    """Format bytes as wrapped lines of hex, at least one byte per line."""
     lines: list[str] = []
     at, room = 0, max((_LINE_LENGTH - len(head)) // 3, 1)
     while len(data) - at > room:

@@ -61,7 +61,7 @@ class Watch(msgspec.Struct, frozen=True):
     gone: bool = False
 
     def concerns(self, changed: KeyPath, what: Filter) -> bool:
-        """Whether a change of that kind to that key is in scope and filter."""
+        """Return whether a change of that kind to that key is in scope and filter."""
         in_scope = self.key.covers(changed) if self.subtree else self.key == changed
         return in_scope and bool(self.filter & what)  # test the path first: flag operations are slower
 
@@ -79,7 +79,7 @@ class Registry:
         self._last = 0  # handles and watches are numbered together, so that one is never taken for the other
 
     def copy(self) -> Registry:
-        """The same registry, independent from here on; handles and watches keep their numbers."""
+        """Return an independent copy. Handles and watches keep their numbers."""
         other = Registry(self.root)
         other._handles, other._watches = dict(self._handles), dict(self._watches)
         other._signals, other._last = list(self._signals), self._last
@@ -88,7 +88,7 @@ class Registry:
     # --- reading ------------------------------------------------------------------------------------------
 
     def query_key(self, key: KeyPath) -> KeyTree:
-        """The key with all below it.
+        """Return the key with all below it.
 
         FILE_NOT_FOUND where it is not there, INVALID_PARAMETER where the first name that is not there is too long.
         """
@@ -99,18 +99,18 @@ class Registry:
         return tree
 
     def query_value(self, key: KeyPath, name: str) -> Value:
-        """A value ("" is the default value). FILE_NOT_FOUND where key or value is not there."""
+        """Return a value ("" is the default value). FILE_NOT_FOUND where key or value is not there."""
         value = self.query_key(key).value(name)
         if value is None:
             raise Win32Error(Win32.FILE_NOT_FOUND, f"{key.hklm}: {name or '(default)'}")
         return value
 
     def enumerate_keys(self, key: KeyPath) -> tuple[str, ...]:
-        """The names of the subkeys, by folded name. FILE_NOT_FOUND where the key is not there."""
+        """Return the names of the subkeys, by folded name. FILE_NOT_FOUND if the key is absent."""
         return tuple(name for name, _ in self.query_key(key).keys.items())
 
     def enumerate_values(self, key: KeyPath) -> tuple[tuple[str, Value], ...]:
-        """Names and values, by folded name. FILE_NOT_FOUND where the key is not there."""
+        """Names and values, by folded name. FILE_NOT_FOUND if the key is absent."""
         return self.query_key(key).values.items()
 
     # --- writing ------------------------------------------------------------------------------------------
@@ -140,7 +140,7 @@ class Registry:
         return True
 
     def _deepest(self, key: KeyPath) -> tuple[KeyTree, int]:
-        """The deepest key on that path that is there, and its depth."""
+        """Return the deepest key on that path that is there, and its depth."""
         tree = self.root
         for depth, folded in enumerate(key.folded):
             entry = tree.keys.entry(folded)
@@ -215,14 +215,14 @@ class Registry:
     # --- handles ------------------------------------------------------------------------------------------
 
     def open_key(self, key: KeyPath) -> int:
-        """Hold a key open; the handle's number. FILE_NOT_FOUND where it is not there."""
+        """Open a key and return its handle. FILE_NOT_FOUND if it is absent."""
         self.query_key(key)
         self._last += 1
         self._handles[self._last] = key
         return self._last
 
     def key_of(self, handle: int) -> KeyPath:
-        """The key that a handle holds. KEY_DELETED where it is gone, INVALID_HANDLE for no handle of ours."""
+        """Return the handle's key. KEY_DELETED if it was deleted, INVALID_HANDLE for an unknown handle."""
         if handle not in self._handles:
             raise Win32Error(Win32.INVALID_HANDLE)
         key = self._handles[handle]
@@ -231,13 +231,13 @@ class Registry:
         return key
 
     def close_key(self, handle: int) -> None:
-        """Let a handle go, also one whose key is gone. INVALID_HANDLE for no handle of ours."""
+        """Close a handle, even if its key was deleted. INVALID_HANDLE for an unknown handle."""
         if handle not in self._handles:
             raise Win32Error(Win32.INVALID_HANDLE)
         del self._handles[handle]
 
     def open_handles(self) -> tuple[tuple[int, KeyPath], ...]:
-        """The handles whose keys are there, in the order in which they were opened."""
+        """Return the handles whose keys are there, in the order in which they were opened."""
         return tuple((handle, key) for handle, key in self._handles.items() if key is not None)
 
     # --- watches ------------------------------------------------------------------------------------------
@@ -260,9 +260,9 @@ class Registry:
         return self._last
 
     def rearm(self, watch: int) -> None:
-        """Ask for one signal more; a collecting watch gives it at once where it missed a change.
+        """Request another signal. A collecting watch that missed a change signals at once.
 
-        KEY_DELETED where the key was deleted, INVALID_HANDLE for no watch of ours.
+        KEY_DELETED if the key was deleted, INVALID_HANDLE for an unknown watch.
         """
         state = self._watch(watch)
         if state.gone:
@@ -279,11 +279,11 @@ class Registry:
         self._signals = [signal for signal in self._signals if signal != watch]
 
     def signalled(self, watch: int) -> bool:
-        """Whether the watch has given its signal since it was last armed. INVALID_HANDLE for no watch of ours."""
+        """Return whether the watch has fired since it was last armed. INVALID_HANDLE for an unknown watch."""
         return not self._watch(watch).armed
 
     def take_signals(self) -> tuple[int, ...]:
-        """The watches that gave a signal since this was last asked, in order of their numbers."""
+        """Return and clear the pending signals, sorted by watch number."""
         if not self._signals:
             return ()
         signals, self._signals = tuple(sorted(set(self._signals))), []
@@ -311,7 +311,7 @@ class Registry:
                     self._tell(number, watch)
 
     def _tell(self, number: int, watch: Watch) -> None:
-        """A change in scope: an armed watch gives its signal, a spent one has missed it."""
+        """Signal an armed watch, or mark a fired one as having missed a change."""
         if watch.armed:
             self._watches[number] = msgspec.structs.replace(watch, armed=False)
             self._signals.append(number)
@@ -339,5 +339,5 @@ def _too_long(name: str) -> bool:
 
 
 def _units(name: str) -> int:
-    """The length of a name as Windows counts it, in UTF-16 units."""
+    """Return the length of a name as Windows counts it, in UTF-16 units."""
     return len(name) if name.isascii() else len(name.encode("utf-16-le", "surrogatepass")) // 2

@@ -76,12 +76,12 @@ class NameMap(Generic[T]):
         return self._sorted
 
     def get(self, name: str) -> T | None:
-        """The item of that name, None where there is none."""
+        """Return the item of that name, None if there is none."""
         entry = self.entry(upcase(name))
         return None if entry is None else entry[1]
 
     def entry(self, folded: str) -> tuple[str, T] | None:
-        """The name as stored, and its item; None where there is none."""
+        """Return the name as stored, and its item; None if there is none."""
         node = self
         while node._branches:
             branch = node._branches[_slot(folded, node._level)]
@@ -110,7 +110,7 @@ class NameMap(Generic[T]):
         return NameMap(entries, self._level) if len(entries) <= _LEAF else _node(entries, self._level)
 
     def without(self, name: str) -> NameMap[T]:
-        """The map without that name; itself where the name is not there."""
+        """Return the map without that name; `self` if the name is not there."""
         return self._without(upcase(name))
 
     def _without(self, folded: str) -> NameMap[T]:
@@ -141,7 +141,7 @@ class NameMap(Generic[T]):
                 yield from branch._entries()
 
     def digest(self, of: Callable[[T], bytes]) -> bytes:
-        """16 bytes over the folded names and the items, given that of an item; computed once for each node."""
+        """Return a cached 16-byte hash of the folded names and items. `of` hashes an item."""
         if self._digest is None:
             # The first byte keeps leaves and forks apart, the lengths keep names and items apart.
             state = blake2b(b"fork" if self._branches else b"leaf", digest_size=16)
@@ -154,7 +154,7 @@ class NameMap(Generic[T]):
         return self._digest
 
     def undigested(self) -> Iterator[T]:
-        """The items that `digest` has not seen yet, and some of their neighbours."""
+        """Return the items that `digest` has not seen yet, and some of their neighbours."""
         if self._digest is None:
             for _, item in self._leaf.values():
                 yield item
@@ -184,7 +184,7 @@ class NameMap(Generic[T]):
         return found
 
     def differences(self, other: NameMap[T], of: Callable[[T], bytes]) -> list[tuple[str, T | None, T | None]]:
-        """Name, item here and item there of each entry that differs, by folded name; skips equal branches."""
+        """Return (name, own item, other item) for each differing entry, by folded name. Skips equal branches."""
         if self is other:
             return []
         found = sorted(self._differing(other, of), key=_by_name)
@@ -231,7 +231,7 @@ def _fork(branches: tuple[NameMap[T] | None, ...], level: int) -> NameMap[T]:
 
 
 def _node(entries: dict[str, tuple[str, T]], level: int) -> NameMap[T]:
-    """Entries in their one shape: a leaf where they are few or no bits are left, else a fork of nodes."""
+    """Build the canonical node: a leaf if the entries are few or no hash bits remain, else a fork."""
     if len(entries) <= _LEAF or level == _LEVELS:
         return NameMap(entries, level)
     parts: list[dict[str, tuple[str, T]]] = [{} for _ in range(1 << _BITS)]
@@ -280,12 +280,12 @@ class KeyTree:
 
     @staticmethod
     def built(values: Iterable[tuple[str, Value]] = (), keys: Iterable[tuple[str, KeyTree]] = ()) -> KeyTree:
-        """A key of many values and subkeys at once (`NameMap.of`)."""
+        """Build a key from many values and subkeys at once (`NameMap.of`)."""
         return KeyTree(NameMap.of(values), NameMap.of(keys))
 
     @staticmethod
     def stable(values: NameMap[Value], keys: NameMap[KeyTree], class_name: str | None) -> KeyTree:
-        """A key of which it is known that nothing in it is volatile, as a hive holds it."""
+        """Build a key that is known to contain nothing volatile, as in a hive."""
         tree = KeyTree(values, _NO_KEYS, class_name)
         tree.keys = keys
         return tree
@@ -293,7 +293,7 @@ class KeyTree:
     # --- reading ------------------------------------------------------------------------------------------
 
     def at(self, path: KeyPath | Iterable[str]) -> KeyTree | None:
-        """The key at that path, None where there is none."""
+        """Return the key at that path, None if there is none."""
         tree = self
         for folded in path.folded if isinstance(path, KeyPath) else map(upcase, path):
             keys = tree.keys
@@ -304,11 +304,11 @@ class KeyTree:
         return tree
 
     def value(self, name: str) -> Value | None:
-        """The value of that name ("" is the default value), None where there is none."""
+        """Return the value of that name ("" is the default value), None if there is none."""
         return self.values.get(name)
 
     def walk(self) -> Iterator[tuple[tuple[str, ...], KeyTree]]:
-        """Each key with the names that lead to it: itself first, then what is below, depth first, in order."""
+        """Yield (path, key) for this key and all its subkeys, in depth-first preorder."""
         pending: list[tuple[tuple[str, ...], KeyTree]] = [((), self)]
         while pending:
             names, tree = pending.pop()
@@ -348,7 +348,7 @@ class KeyTree:
         return state.digest()
 
     def __eq__(self, other: object) -> bool:
-        """By contents. Looks only at what the two do not share; digests that are known decide at once."""
+        """Compare contents, skipping shared subtrees and using cached digests."""
         if self is other:
             return True
         if not isinstance(other, KeyTree):
@@ -386,7 +386,7 @@ class KeyTree:
         return self._changed(path, lambda tree: tree._with_value(name, value))
 
     def without_value(self, path: KeyPath | Iterable[str], name: str) -> KeyTree:
-        """The tree without that value; itself where the value is not there."""
+        """Return the tree without that value; `self` if the value is not there."""
         path = _path(path)
         return self if self.at(path) is None else self._changed(path, lambda tree: tree._without_value(name))
 
@@ -398,7 +398,7 @@ class KeyTree:
         return self._changed(path, lambda _: EMPTY if tree is None else tree)
 
     def without_key(self, path: KeyPath | Iterable[str]) -> KeyTree:
-        """The tree without that key and all below it; itself where it is not there. ValueError for the empty path."""
+        """Return the tree without that key and all below it; itself if it is absent. ValueError for the empty path."""
         path = _path(path)
         if not path.names:
             raise ValueError("cannot remove the root key of a tree")
@@ -422,7 +422,7 @@ class KeyTree:
         return tree
 
     def _with_keys(self, keys: NameMap[KeyTree], child: KeyTree | None) -> KeyTree:
-        """This key with other subkeys; `child` is the one that is new among them, None where one went."""
+        """Return this key with other subkeys. `child` is the new subkey, or None after a removal."""
         if keys is self.keys:
             return self
         tree = KeyTree(self.values, keys, self.class_name, self.volatile)
@@ -460,7 +460,7 @@ class KeyTree:
         return self._has_volatile
 
     def without_volatile(self) -> KeyTree:
-        """The tree as a hive file holds it (fact 97); itself where nothing is volatile.
+        """Return the tree as a hive file holds it (fact 97); `self` if nothing is volatile.
 
         The key itself stays, as a stable one (assumed: what RegSaveKey does with a volatile key is not documented).
         """
@@ -573,7 +573,7 @@ def _vanishing(path: tuple[str, ...], tree: KeyTree) -> Iterator[Change]:
 
 
 def apply(tree: KeyTree, changes: Iterable[Change]) -> KeyTree:
-    """The tree with the changes made, in their order: `apply(a, diff(a, b)) == b`."""
+    """Return the tree with the changes made, in their order: `apply(a, diff(a, b)) == b`."""
     for change in changes:
         if change.name is not None:
             if change.after is None:

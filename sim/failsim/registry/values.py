@@ -51,12 +51,12 @@ _UNKNOWN = re.compile("REG_0X([0-9A-F]{1,8})")
 
 
 def type_name(number: int) -> str:
-    """`REG_DWORD`; a number that is no documented type is `REG_0x77`."""
+    """Return a name such as `REG_DWORD`, or `REG_0x77` for an undocumented type."""
     return _NAMES.get(number) or f"REG_0x{number:x}"
 
 
 def type_number(name: str) -> int:
-    """The inverse of `type_name`, in any case. ValueError for a name that is none."""
+    """Invert `type_name`, ignoring case. ValueError for an unknown name."""
     upper = name.upper()
     unknown = _UNKNOWN.fullmatch(upper)
     if unknown is not None:
@@ -125,7 +125,7 @@ class Value(msgspec.Struct, frozen=True, gc=False):  # holds nothing that could 
         return _text_list(self.data) if self.type == Type.MULTI_SZ else None
 
     def to_json(self) -> Json:
-        """As results have data in JSON: numbers, text and lists bare, all else as type and bytes."""
+        """Return the JSON form for results: numbers, strings and lists as they are, the rest as type and bytes."""
         plain = None if self.type in (Type.EXPAND_SZ, Type.DWORD_BIG_ENDIAN) else self.plain()
         return {"type": type_name(self.type), "data": self.data.hex(" ")} if plain is None else plain
 
@@ -142,7 +142,7 @@ class Value(msgspec.Struct, frozen=True, gc=False):  # holds nothing that could 
 
     @staticmethod
     def from_exact(given: object) -> Value:
-        """A value as scenarios and histories write it. ValueError, whose message says what would be right.
+        """Return a value as scenarios and histories write it. ValueError, whose message says what would be right.
 
         A number is a REG_DWORD, a text a REG_SZ, a list a REG_MULTI_SZ. Else `{type, data}`: `data` is what is
         natural for the type (number, text, list) or bytes in hex; or `{type, hex}`: bytes for any type.
@@ -161,7 +161,7 @@ class Value(msgspec.Struct, frozen=True, gc=False):  # holds nothing that could 
         raise ValueError(f"invalid registry data {given!r}; expected a number, a string, a list or {{type, data}}")
 
     def show(self, longest: int = SHOWN) -> str:
-        """For people: `80`, `"text"`, `["a", "b"]`, `hex:01,02,ff`; over `longest` characters it ends in `…`."""
+        """Format for display: `80`, `"text"`, `["a", "b"]`, `hex:01,02,ff`, truncated with `…` to `longest`."""
         match self.plain():
             case int(number):
                 return str(number)

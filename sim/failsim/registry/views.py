@@ -84,7 +84,7 @@ _OF_EACH_VIEW = frozenset(
 
 
 def physical(key: KeyPath, view: int = NATIVE) -> KeyPath:
-    """The key that is opened when `key` is asked for in the 64- or 32-bit `view`. Idempotent."""
+    """Return the key that is opened when `key` is asked for in the 64- or 32-bit `view`. Idempotent."""
     # Nothing is remembered here: equal paths may differ in case, and the answer must show the case it was given.
     folded = key.folded
     if folded[:2] == _LINK:

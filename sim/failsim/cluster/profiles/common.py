@@ -1,4 +1,4 @@
-"""The timers that all generations take for the same: nobody says that they differ."""
+"""Timers that all generations share, because no source says that they differ."""
 
 from __future__ import annotations
 
