@@ -202,9 +202,9 @@ def _count(changes: tuple[Change, ...]) -> str:
 
 
 def save_on_change(checkpoint: Checkpoint, policy: Policy = Policy.OVERWRITE) -> Op[None]:
-    """Return a watch fired: save the key, and again as long as more has changed meanwhile.
+    """Save the key after a watch fired, and repeat while it keeps changing.
 
-    A failed save is tried again after the retry time or at the next change, until the watch is closed.
+    A failed save is retried after the retry time or at the next change, until the watch is closed.
     """
     reported = False
     while True:

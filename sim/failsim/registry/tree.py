@@ -398,7 +398,7 @@ class KeyTree:
         return self._changed(path, lambda _: EMPTY if tree is None else tree)
 
     def without_key(self, path: KeyPath | Iterable[str]) -> KeyTree:
-        """Return the tree without that key and all below it; itself if it is absent. ValueError for the empty path."""
+        """Return the tree without the key and its subkeys; `self` if it is absent. ValueError for the empty path."""
         path = _path(path)
         if not path.names:
             raise ValueError("cannot remove the root key of a tree")
